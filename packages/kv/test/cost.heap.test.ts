@@ -111,7 +111,7 @@ describe('encoding after one change', () => {
     function stepsAmong(size: number): number {
       const peer = new Peer({}, [lastWriterMap])
       const add = (at: number, name: string) => write(peer, `k${at}`, lastWriterMap, lastWriterMap.empty().set(name, 1))
-      const encode = () => Array.from(peer.machine.encodeInSteps() as Generator)
+      const encode = () => Array.from(peer.machine.fullStates.encodeInSteps())
       // Only a partly changed value is left for the background.
       for (let at = 0; at < size; at++) for (const name of ['a', 'b']) add(at, name)
       expect(encode().length).toBeGreaterThanOrEqual(size)

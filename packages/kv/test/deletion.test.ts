@@ -177,10 +177,10 @@ describe('deleting a key', () => {
   it('removes the tombstone counts with the key', () => {
     const peer = peerOf({ obsoleteEntriesTimeoutMs: TIMEOUT })
     peer.write('k', stateOf({ a: 0, b: [undefined, 0] }))
-    expect([...peer.machine.tombstones()]).toHaveLength(1)
+    expect([...peer.machine.table.tombstones]).toHaveLength(1)
     peer.delete('k')
     peer.advance(3 * TIMEOUT)
-    expect([...peer.machine.tombstones()]).toEqual([])
+    expect([...peer.machine.table.tombstones]).toEqual([])
   })
 
   it('changes nothing when the key is deleted already, or unknown', () => {

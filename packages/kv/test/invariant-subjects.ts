@@ -98,7 +98,7 @@ export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>
         declare(pick) {
           for (const type of undeclared.splice(pick % 2, 2)) peer.handle({ kind: 'declare', type })
         },
-        receive: (pick) => peer.handle({ kind: 'remote-pair', pair: pair(pick), channel: 'full-state' }),
+        receive: (pick) => peer.handle({ kind: 'remote-pairs', pairs: [{ pair: pair(pick), channel: 'full-state' }] }),
         write: (pick) => undeclared.includes(mapType) || peer.write(`k${pick % 4}`, stateOf({ q: peer.now })),
         useHints: (pick) => peer.handle({ kind: 'use-hints', key: choose(['k0', undefined], pick) }),
         peerStarted: (pick) => peer.handle({ kind: 'peer-started', atMs: ago(pick) }),

@@ -75,13 +75,13 @@ export class Peer {
 
   /** Receives one broadcast. */
   receive(payload: Uint8Array, channel: PairChannel = 'broadcast'): KvOutcome {
-    return received(this.handle({ kind: 'remote-pair', pair: decodePair(payload)!, channel }))
+    return received(this.handle({ kind: 'remote-pairs', pairs: [{ pair: decodePair(payload)!, channel }] }))
   }
 
   /** Receives a full state. */
   receiveState(state: Uint8Array): readonly KvOutcome[] {
     return decodeFullState(state).pairs.map((pair) =>
-      received(this.handle({ kind: 'remote-pair', pair, channel: 'full-state' })),
+      received(this.handle({ kind: 'remote-pairs', pairs: [{ pair, channel: 'full-state' }] })),
     )
   }
 

@@ -85,13 +85,13 @@ describe('merging', () => {
   it('drops old tombstones with the next change, and counts them', () => {
     const peer = new Peer({ obsoleteEntriesTimeoutMs: MINUTE })
     peer.write('k', stateOf({ a: [undefined, 0], b: 0 }))
-    expect([...peer.machine.tombstones()]).toEqual([['k', { remainingCount: 1, removedTotal: 0 }]])
+    expect([...peer.machine.table.tombstones]).toEqual([['k', { remainingCount: 1, removedTotal: 0 }]])
     // Simulate a late timer, so that the tombstones have not been swept yet.
     peer.now += 2 * MINUTE
     expect(contents(peer.machine.entry('k')?.state)).toEqual({ a: GONE, b: 'v' })
     peer.write('k', stateOf({ c: MINUTE }))
     expect(contents(peer.machine.entry('k')?.state)).toEqual({ b: 'v', c: 'v' })
-    expect([...peer.machine.tombstones()]).toEqual([['k', { remainingCount: 0, removedTotal: 1 }]])
+    expect([...peer.machine.table.tombstones]).toEqual([['k', { remainingCount: 0, removedTotal: 1 }]])
   })
 
   it('keeps tombstones forever with a timeout of 0', () => {

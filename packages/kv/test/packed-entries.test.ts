@@ -35,7 +35,7 @@ function startMachine(writer: string) {
     return effects.find((effect) => effect.kind === 'broadcast')?.item.payload
   }
   const receive = (message: Uint8Array) =>
-    handle({ kind: 'remote-pair', pair: decodePair(message)!, channel: 'broadcast', message })
+    handle({ kind: 'remote-pairs', pairs: [{ pair: decodePair(message)!, channel: 'broadcast', message }] })
   return { machine, clock, handle, write, receive }
 }
 
@@ -95,7 +95,7 @@ it('stores a pair whose fields arrive in another order', () => {
 
 it('incrementally updated store size and digests match a full recomputation after writes, expiries and purges', () => {
   const { machine, clock, handle, write } = startMachine('a')
-  let update = machine.digests.update()
+  let update = machine.table.digests.update()
   for (let step = 1; step <= 600; step++) {
     const index = (step * step + (step >> 3)) % 23
     const [type, edit] = edits[index % edits.length]!
@@ -104,19 +104,19 @@ it('incrementally updated store size and digests match a full recomputation afte
     clock.ms += step % 50 === 0 ? 11_000 : 100
     while ((machine.nextDeadline()?.at ?? Number.POSITIVE_INFINITY) <= clock.ms) handle({ kind: 'deadline' })
     // Advance a digest update by one step, so that further changes interrupt it.
-    if (update.next().done) update = machine.digests.update()
+    if (update.next().done) update = machine.table.digests.update()
     if (step % 20 !== 10) continue
 
     Array.from(update)
-    Array.from(machine.digests.update())
+    Array.from(machine.table.digests.update())
     const copies = Array.from(machine.entries(), (entry) => new Entry({ ...entry, state: entry.state }))
     const fresh = new BucketDigests()
     for (const copy of copies) fresh.changed(copy, undefined)
     Array.from(fresh.update())
-    for (const { codecId } of builtInTypes) expect(machine.digests.of(codecId)).toEqual(fresh.of(codecId))
+    for (const { codecId } of builtInTypes) expect(machine.table.digests.of(codecId)).toEqual(fresh.of(codecId))
     expect(builtInTypes.map(({ codecId }) => fresh.of(codecId))).not.toEqual(Array(4).fill(new Float64Array(BUCKETS)))
-    Array.from(machine.encodeInSteps() as Generator)
-    expect(machine.stateBytes).toBe(machine.fullState().length)
+    Array.from(machine.fullStates.encodeInSteps())
+    expect(machine.table.totalBytes).toBe(machine.fullState().length)
   }
 })
 
@@ -127,8 +127,8 @@ it('background work after one change does not visit the other keys', () => {
   onTestFinished(() => digested.mockRestore())
   const backgroundWork = () => {
     digested.mockClear()
-    Array.from(machine.digests.update())
-    return [digested.mock.calls.length, Array.from(machine.encodeInSteps() as Generator).length]
+    Array.from(machine.table.digests.update())
+    return [digested.mock.calls.length, Array.from(machine.fullStates.encodeInSteps()).length]
   }
   for (let at = 0; at < 500; at++) for (const name of ['a', 'b']) add(`key ${at}`, name)
   expect(Math.min(...backgroundWork())).toBeGreaterThanOrEqual(500)

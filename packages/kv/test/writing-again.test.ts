@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { decodePair, encodePair } from '../src/replica/codec.ts'
+import { decodeFullState, decodePair, encodePair } from '../src/replica/codec.ts'
 import { KvStore } from '../src/store/kv-store.ts'
 import { asUnixMs } from '../src/types/system.ts'
 import type { AnyValueType } from '../src/types/value-type.ts'
@@ -183,7 +183,7 @@ describe('a deleted key', () => {
     const peer = new Peer()
     const back = new Peer()
     const pass = (): void => {
-      const pairs = peer.machine.pairs().map((bytes) => decodePair(bytes)!)
+      const pairs = decodeFullState(peer.machine.fullState()).pairs
       back.handle({ kind: 'restore', pairs, takenAt: peer.wallNow })
     }
     set(peer, 'a')

@@ -62,41 +62,45 @@ export class Entry implements EntryFields {
   readonly isEmpty: boolean
   /** When the first part of the value expires, or `undefined` if nothing expires. */
   readonly expiresAt: UnixMs | undefined
+  readonly rules: TypeRules
+  /** Upper bound of the entry's size in a full state, or 0 if it is not replicated. Maintained by `EntryTable`. */
+  sentBytes = 0
+  /** Cached digest for anti-entropy. */
+  digest: number | undefined
+  /** The entry's position among those whose digests are not counted yet, or -1. Maintained by `BucketDigests`. */
+  pendingIndex = -1
   #state: unknown
-  readonly #rules: TypeRules
   #visible: unknown
   /** The encoded pair; see `packBytes`. */
   #pair: string | undefined
   /** The version that snapshots keep if this one cannot be encoded, and the time until which it was current. */
   #fallback: { readonly entry: Entry; readonly untilMs: UnixMs } | undefined
-  #isPacked = false
+  /** Whether the state can be dropped. Such an entry has no tombstones, so its state is its visible value. */
+  isPacked = false
   /** Set once the application has the state: `true` while it is retained, and a weak reference after its release. */
   #held: true | WeakRef<object> | undefined
   #onDecoded: ((entry: Entry) => void) | undefined
   /** Size of the value in `#pair`. */
   #sizeBytes = 0
-  #sentBytes = 0
-  #digest: number | undefined
-  #pendingIndex = -1
 
   /** Propagates errors from the value type. */
   constructor(fields: EntryFields) {
     this.key = fields.key
     this.type = fields.type
-    this.#rules = rulesOf(fields.type)
+    this.rules = rulesOf(fields.type)
     this.#state = fields.state
     this.version = fields.version
     this.deleted = fields.deleted
     this.deletedAt = fields.deletedAt
     this.updatedAt = fields.updatedAt
-    const isBlank = this.#rules.isSwept && hasOnlyTombstones(fields.type, fields.state)
+    const isBlank = this.rules.isSwept && hasOnlyTombstones(fields.type, fields.state)
     this.isExpired = isBlank && fields.isExpired === true
     this.isEmpty = this.isExpired || (isBlank && !fields.deleted)
     this.expiresAt = fields.type.nextExpiry?.(fields.state)
   }
 
   get state(): unknown {
-    if (this.#state !== undefined || !this.#isPacked) return this.#state
+    if (this.#state !== undefined || !this.isPacked) return this.#state
     const held = typeof this.#held === 'object' && this.#held.deref()
     if (held) return held
     this.#onDecoded?.(this)
@@ -107,10 +111,6 @@ export class Entry implements EntryFields {
   /** The highest version that a reader may have seen of this entry, since {@link at} numbers its results too. */
   get highestVersion(): number {
     return this.expiresAt === undefined ? this.version : (expiredVersions.get(this) ?? this).version
-  }
-
-  get rules(): TypeRules {
-    return this.#rules
   }
 
   /** The value that readers get: the state without tombstones. */
@@ -125,7 +125,7 @@ export class Entry implements EntryFields {
    * purge.
    */
   get isGone(): boolean {
-    return this.isExpired || (this.deleted && !this.#rules.isDeletionSticky)
+    return this.isExpired || (this.deleted && !this.rules.isDeletionSticky)
   }
 
   /** Whether `keys()` lists the key. */
@@ -152,46 +152,14 @@ export class Entry implements EntryFields {
     }
   }
 
-  /** Upper bound of the entry's size in a full state, or 0 if it is not replicated. Maintained by `EntryTable`. */
-  get sentBytes(): number {
-    return this.#sentBytes
-  }
-
-  set sentBytes(bytes: number) {
-    this.#sentBytes = bytes
-  }
-
-  /** Cached digest for anti-entropy. */
-  get digest(): number | undefined {
-    return this.#digest
-  }
-
-  set digest(digest: number) {
-    this.#digest = digest
-  }
-
-  /** The entry's position among those whose digests are not counted yet, or -1. Maintained by `BucketDigests`. */
-  get pendingIndex(): number {
-    return this.#pendingIndex
-  }
-
-  set pendingIndex(index: number) {
-    this.#pendingIndex = index
-  }
-
   get isEncoded(): boolean {
     return this.#pair !== undefined
-  }
-
-  /** Whether the state can be dropped. Such an entry has no tombstones, so its state is its visible value. */
-  get isPacked(): boolean {
-    return this.#isPacked
   }
 
   /** The encoded pair in its stored form. Throws if the type cannot encode the state. */
   get encoded(): string {
     if (this.#pair === undefined) {
-      const value = this.#rules.encodeBorrowed(this.#state)
+      const value = this.rules.encodeBorrowed(this.#state)
       this.cache(encodePooledPair(pairOf(this, value)), value.length)
     }
     return this.#pair!
@@ -199,7 +167,7 @@ export class Entry implements EntryFields {
 
   /** Keeps the previous version for snapshots, in case a custom type fails to encode this one. */
   succeed(before: Entry): void {
-    const { isPackable, isSoftState } = this.#rules
+    const { isPackable, isSoftState } = this.rules
     if (this.isEncoded || isPackable || isSoftState || this.deleted || before.type !== this.type) return
     this.#fallback = before.#fallback ?? { entry: before, untilMs: this.updatedAt }
   }
@@ -256,11 +224,11 @@ export class Entry implements EntryFields {
    */
   pack(pair?: Uint8Array, sizeBytes: number = this.sizeBytes): boolean {
     const { type } = this
-    if (this.isPacked || this.deleted || sizeBytes >= LARGE_VALUE_BYTES || !this.#rules.isPackable) return false
+    if (this.isPacked || this.deleted || sizeBytes >= LARGE_VALUE_BYTES || !this.rules.isPackable) return false
     // Do not pack a state with tombstones, because a counter's encoding does not record which counts have expired.
     if (type.dropTombstones(this.#state, undefined).state !== this.#state) return false
     if (!this.isEncoded) this.cache(pair ?? this.pair, sizeBytes)
-    this.#isPacked = true
+    this.isPacked = true
     this.#visible = undefined
     this.#onDecoded?.(this)
     return true
@@ -277,12 +245,12 @@ export class Entry implements EntryFields {
   /** Sets the function that is called whenever a packed entry has a state, which it should {@link trim} later. */
   trackDecoding(onDecoded: (entry: Entry) => void): void {
     this.#onDecoded = onDecoded
-    if (this.#isPacked) onDecoded(this)
+    if (this.isPacked) onDecoded(this)
   }
 
   /** Keeps the identity of the state for the application. Returns true if that requires a later {@link release}. */
   retain(): boolean {
-    if (this.#held === true || !this.#rules.isPackable || this.#held?.deref()) return false
+    if (this.#held === true || !this.rules.isPackable || this.#held?.deref()) return false
     this.#state = this.state
     this.#held = true
     return true
@@ -291,7 +259,7 @@ export class Entry implements EntryFields {
   /** Lets a small state be freed once the application no longer references it. */
   release(): void {
     if (this.#held === true && this.#sizeBytes <= SMALL_VALUE_BYTES) {
-      this.#rules.traits.anchor?.(this.#state)
+      this.rules.traits.anchor?.(this.#state)
       this.#held = new WeakRef(this.#state as object)
     }
     this.trim()
@@ -299,7 +267,7 @@ export class Entry implements EntryFields {
 
   /** Drops the state of a packed entry, unless it is retained. */
   trim(): void {
-    if (this.#isPacked && this.#held !== true) this.#state = undefined
+    if (this.isPacked && this.#held !== true) this.#state = undefined
   }
 
   /** Whether `value` equals the cached encoding. Returns false, without encoding, if there is none. */

@@ -17,14 +17,14 @@ type OnSkipped = (key: string, cause: unknown) => void
 
 export class FullStates {
   readonly #entries: EntryTable
-  readonly #maxBytes: () => number
+  readonly #capacity: { readonly maxBytes: number }
   readonly #maySend: (codecId: string) => boolean
   /** Index of the first entry of the next full state, if the previous one was truncated at the size limit. */
   #cutAt = 0
 
-  constructor(entries: EntryTable, maxBytes: () => number, maySend: (codecId: string) => boolean) {
+  constructor(entries: EntryTable, capacity: { readonly maxBytes: number }, maySend: (codecId: string) => boolean) {
     this.#entries = entries
-    this.#maxBytes = maxBytes
+    this.#capacity = capacity
     this.#maySend = maySend
   }
 
@@ -37,7 +37,7 @@ export class FullStates {
     extensionsOf: (entry: Entry) => Partial<KvPair> | undefined,
     headOf?: (freeBytes: number) => readonly Uint8Array[],
   ): Uint8Array {
-    let freeBytes = this.#maxBytes()
+    let freeBytes = this.#capacity.maxBytes
     const all = entries.map((entry) => {
       const extensions = extensionsOf(entry)
       const pair = extensions ? encodePair({ ...pairOf(entry, entry.value), ...extensions }) : entry.encoded
@@ -46,7 +46,7 @@ export class FullStates {
     })
     if (freeBytes >= 0) return encodeFullState(all, headOf?.(freeBytes))
     const fitting = this.#fitting(entries)
-    return encodeFullState(fitting, headOf?.(this.#maxBytes() - fullStateBytes(fitting)))
+    return encodeFullState(fitting, headOf?.(this.#capacity.maxBytes - fullStateBytes(fitting)))
   }
 
   /**
@@ -55,7 +55,7 @@ export class FullStates {
    * included, so that a new member has them once it has joined.
    */
   #fitting(entries: readonly Entry[]): EncodedPair[] {
-    const maxBytes = this.#maxBytes()
+    const maxBytes = this.#capacity.maxBytes
     const fitting: EncodedPair[] = []
     const pairs: EncodedPair[] = []
     let left = maxBytes

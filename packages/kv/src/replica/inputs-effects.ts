@@ -65,8 +65,6 @@ export type KvInput =
   | { readonly kind: 'delete'; readonly key: string }
   /** A batch of pairs from peers. */
   | { readonly kind: 'remote-pairs'; readonly pairs: readonly RemotePair[] }
-  /** A single pair from a peer. */
-  | ({ readonly kind: 'remote-pair' } & RemotePair)
   /**
    * Restores a snapshot. Pairs are merged immediately, but in a stale snapshot, types not covered by the deletion log
    * become hints.
@@ -162,7 +160,7 @@ export type KvEffect =
       readonly isDisseminated?: boolean | undefined
     }
   | { readonly kind: 'notify'; readonly note: ChangeNote }
-  /** The result of a pair; the last effect of a `remote-pair`. */
+  /** The result of a pair; the last of its effects. */
   | {
       readonly kind: 'received'
       readonly key: string

@@ -9,14 +9,14 @@ import type { Incoming } from '../rules/type-rules.ts'
 import type { KvMachineOptions } from '../types/options.ts'
 import { isPlausible, MAX_CLOCK_SKEW_MS, type UnixMs } from '../types/system.ts'
 import type { AnyValueType } from '../types/value-type.ts'
-import { type EncodedPair, encodePair, type KvPair, unpackBytes } from './codec.ts'
-import type { BucketDigests } from './digests.ts'
-import { EntryTable, type KeyTombstones } from './entries.ts'
+import type { Capacity } from './capacity.ts'
+import type { KvPair } from './codec.ts'
+import type { EntryTable } from './entries.ts'
 import type { Entry } from './entry.ts'
 import { FullStates } from './full-state.ts'
 import type { KvDeadline, KvDeadlineReason, KvEffect, KvInput, Result } from './inputs-effects.ts'
-import type { KeyIndex } from './key-index.ts'
 import { LocalWriter } from './local-writer.ts'
+import type { PendingChanges } from './pending-changes.ts'
 import { LARGE_VALUE_BYTES, Reading } from './reading.ts'
 import { mergePairs } from './remote-pairs.ts'
 import { Replica } from './replica.ts'
@@ -24,7 +24,7 @@ import { Restorer } from './restorer.ts'
 import type { StaleData, UnknownDeletions } from './stale-data.ts'
 import type { ClusterClock } from './store-clock.ts'
 import { untypedDeletion } from './unknown-deletions.ts'
-import { type SavedPair, type SnapshotPairs, UndeclaredPairs } from './unmerged-pairs.ts'
+import { UndeclaredPairs } from './unmerged-pairs.ts'
 
 /** The order in which simultaneous deadlines are handled. */
 const deadlineReasons: readonly KvDeadlineReason[] = ['notify', 'expiry', 'purge', 'hints', 'log']
@@ -36,11 +36,15 @@ export class KvMachine {
   // Invariant: `#applyLogAt` is set while `staleData.pending` has keys.
   readonly #replica: Replica
   readonly #writer: LocalWriter
-  readonly #restorer: Restorer
-  readonly #fullStates: FullStates
   #sweepAt: number | undefined
   #applyLogAt: number | undefined
 
+  // The parts, for reading. Their data changes only through `handle`.
+  readonly table: EntryTable
+  readonly capacity: Capacity
+  readonly restorer: Restorer
+  readonly fullStates: FullStates
+  readonly pendingChanges: PendingChanges
   /** Values of undeclared types. */
   readonly undeclared = new UndeclaredPairs()
   /** The deletion log and its rules. */
@@ -52,8 +56,11 @@ export class KvMachine {
     const replica = new Replica(options)
     this.#replica = replica
     this.#writer = new LocalWriter(replica, String(options.writer ?? ''))
-    this.#restorer = new Restorer(replica, options.hintGraceMs)
-    this.#fullStates = new FullStates(replica.entries, () => this.maxStateBytes, replica.maySend)
+    this.restorer = new Restorer(replica, options.hintGraceMs)
+    this.fullStates = new FullStates(replica.entries, replica.capacity, replica.maySend)
+    this.table = replica.entries
+    this.capacity = replica.capacity
+    this.pendingChanges = replica.pendingChanges
     this.staleData = replica.staleData
     this.foreignEntries = replica.foreign
   }
@@ -78,17 +85,16 @@ export class KvMachine {
         this.#settle(input.key, this.#writer.write(input))
         break
       case 'delete':
-        this.#restorer.unmerged.dropWithheld(input.key)
+        this.restorer.unmerged.dropWithheld(input.key)
         this.#settle(input.key, this.#writer.delete(input.key))
         break
-      case 'remote-pair':
       case 'remote-pairs':
-        mergePairs(replica, this.#restorer, this.undeclared, 'pairs' in input ? input.pairs : [input])
+        mergePairs(replica, this.restorer, this.undeclared, input.pairs)
         break
       case 'restore':
         replica.clock.restored(input.takenAt)
         if (!isPlausible(input.takenAt, wallNow)) this.#clockStepped(input.takenAt - wallNow)
-        this.#restorer.restore(input.pairs, input.takenAt)
+        this.restorer.restore(input.pairs, input.takenAt)
         break
       case 'remote-log':
         replica.mergeLog(input.log, 'full-state', replica.clock.times.plausibleNow, input.places)
@@ -102,24 +108,24 @@ export class KvMachine {
       case 'use-hints':
         if (input.key === undefined) this.staleData.release()
         else replica.expire(input.key)
-        this.#restorer.useHints(input.key)
+        this.restorer.useHints(input.key)
         break
       case 'dskit-state-merged':
         replica.foreign.stateMerged()
         break
       case 'remembered-pairs':
         replica.foreign.inherit(input.pairs, input.member, (batch) =>
-          mergePairs(replica, this.#restorer, this.undeclared, batch),
+          mergePairs(replica, this.restorer, this.undeclared, batch),
         )
         break
       case 'member-returned':
         replica.repeatDeletions(input)
         break
       case 'peer-started':
-        this.#restorer.peerStarted(input.atMs)
+        this.restorer.peerStarted(input.atMs)
         break
       case 'deadline':
-        this.#restorer.dropExpired()
+        this.restorer.dropExpired()
         this.#reachDeadline()
         break
       case 'stop':
@@ -132,24 +138,14 @@ export class KvMachine {
     return effects
   }
 
-  /** @internal The size limit of the full state. */
-  get maxStateBytes(): number {
-    return this.#replica.capacity.maxBytes
-  }
-
-  /** @internal */
-  limitState(maxBytes: number): void {
-    this.#replica.capacity.maxBytes = maxBytes
-  }
-
   /** Returns the time and the purpose of the next `deadline` input. */
   nextDeadline(): KvDeadline | undefined {
     let next: KvDeadline | undefined
     const times = [
       this.#replica.notifyAt,
       this.#sweepAt,
-      this.#replica.entries.purgeAt,
-      this.#restorer.unmerged.useAt,
+      this.table.purgeAt,
+      this.restorer.unmerged.useAt,
       this.#applyLogAt,
     ]
     for (let index = 0; index < times.length; index++) {
@@ -161,12 +157,12 @@ export class KvMachine {
 
   /** Whether a key must get a `use-hints` input before it is edited. */
   needsPreparing(key: string, wallNow: UnixMs): boolean {
-    return this.#restorer.unmerged.hasHints || this.#replica.entries.needsSweep(key, wallNow)
+    return this.restorer.unmerged.hasHints || this.table.needsSweep(key, wallNow)
   }
 
   /** Returns the entry of a key, including a deleted one that has not been purged. */
   entry(key: string): Entry | undefined {
-    return this.#replica.entries.byKey.get(key)
+    return this.table.byKey.get(key)
   }
 
   /** Returns the recent deletion of a key that has no entry, if there is one. */
@@ -177,90 +173,41 @@ export class KvMachine {
 
   /** See {@link DecodedStates.read}. */
   read(entry: Entry): unknown {
-    return this.#replica.entries.decoded.read(entry)
+    return this.table.decoded.read(entry)
   }
 
   /** All entries, in the order in which their keys were created. */
   entries(): IterableIterator<Entry> {
-    return this.#replica.entries.byKey.values()
+    return this.table.byKey.values()
   }
 
   /** The sorted keys that start with `prefix`, and are listed at `wallNow`. */
   listedKeys(prefix: string, wallNow: UnixMs): string[] {
-    const { entries } = this.#replica
-    const keys = entries.listedKeys.find(prefix)
-    return entries.mayHaveExpired(wallNow) ? keys.filter((key) => entries.byKey.get(key)!.at(wallNow).isListed) : keys
-  }
-
-  /** Returns the entries of {@link EntryTable.deletedKeys}, sorted by key. */
-  deletedEntries(): Entry[] {
-    const { deletedKeys, byKey } = this.#replica.entries
-    return [...deletedKeys].sort().map((key) => byKey.get(key)!)
-  }
-
-  get storedKeys(): KeyIndex {
-    return this.#replica.entries.storedKeys
-  }
-
-  /** See {@link EntryTable.latestKeys}. */
-  latestKeys(limit: number): string[] {
-    return this.#replica.entries.latestKeys(limit)
-  }
-
-  /** See {@link EntryTable.listedCount}. */
-  get listedCount(): number {
-    return this.#replica.entries.listedCount
+    const keys = this.table.listedKeys.find(prefix)
+    return this.table.mayHaveExpired(wallNow)
+      ? keys.filter((key) => this.table.byKey.get(key)!.at(wallNow).isListed)
+      : keys
   }
 
   /** The keys that hold rings, deleted ones included. */
   get ringKeys(): ReadonlySet<string> {
-    return this.#replica.entries.reserved.rings
+    return this.table.reserved.rings
   }
 
   /** A counter that increases with each change to the entries, the deletion log or the unmerged pairs. */
   get revision(): number {
-    return this.#replica.entries.revision + this.staleData.log.revision + this.unmerged.revision
-  }
-
-  /** See {@link EntryTable.keyListeners}. */
-  get keyListeners(): Set<(key: string) => void> {
-    return this.#replica.entries.keyListeners
-  }
-
-  /** The restored pairs that have not been merged. */
-  get unmerged(): Pick<SnapshotPairs, 'all' | 'revision' | 'withheld'> {
-    return this.#restorer.unmerged
-  }
-
-  /** See {@link Restorer.unabridged}. */
-  unabridged(key: string): SavedPair | undefined {
-    return this.#restorer.unabridged(key)
-  }
-
-  /** The digests that anti-entropy compares. */
-  get digests(): BucketDigests {
-    return this.#replica.entries.digests
+    return this.table.revision + this.staleData.log.revision + this.restorer.unmerged.revision
   }
 
   /** Number of keys, deleted ones included. */
   get size(): number {
-    return this.#replica.entries.byKey.size
-  }
-
-  /** See {@link Capacity.freeKeys}. */
-  get freeKeys(): number {
-    return this.#replica.capacity.freeKeys
+    return this.table.byKey.size
   }
 
   /** Time from the last input until a timestamp of a declared type is no longer rejected as too far ahead. */
   msUntilPlausible(codecId: string, timestampMs: number): number {
     const { types, clock } = this.#replica
     return timestampMs - MAX_CLOCK_SKEW_MS - types.get(codecId)!.timesOf(clock.times).plausibleNow
-  }
-
-  /** Pairs from a stale snapshot that have not been merged yet. */
-  get hints(): readonly SavedPair[] {
-    return this.#restorer.unmerged.hints
   }
 
   /** The declared type of a codec id. */
@@ -286,36 +233,6 @@ export class KvMachine {
     return new Reading(() => type.decodeInParts!(value), true)
   }
 
-  /** Tombstones inside values, for each key that has or had some. */
-  tombstones(): IterableIterator<[string, KeyTombstones]> {
-    return this.#replica.entries.tombstones.entries()
-  }
-
-  get tombstonesRemoved(): number {
-    return this.#replica.entries.tombstonesRemoved
-  }
-
-  /** Number of keys with changes waiting for the notify interval. */
-  get pendingNotifications(): number {
-    return this.#replica.pendingChanges.size
-  }
-
-  /**
-   * Returns the pairs for a snapshot: the deletion log, the encodable entries, and the unmerged pairs of the previous
-   * snapshot.
-   */
-  pairs(onSkipped?: (key: string, cause: unknown) => void, log = this.staleData.pair()): readonly Uint8Array[] {
-    return this.encodedPairs(onSkipped, log).map((pair) => (typeof pair === 'string' ? unpackBytes(pair) : pair))
-  }
-
-  /** Like {@link pairs}, but returns packed pairs without copying them. */
-  encodedPairs(onSkipped?: (key: string, cause: unknown) => void, log = this.staleData.pair()): readonly EncodedPair[] {
-    const entries = [...this.entries()].flatMap(
-      (entry) => this.foreignEntries.savedPair(entry, (cause) => onSkipped?.(entry.key, cause)) ?? [],
-    )
-    return [...(log ? [log] : []), ...entries, ...this.#restorer.unmerged.all.map(encodePair)]
-  }
-
   /**
    * See {@link FullStates.encode}. `isWithheld` leaves out the values that the deletion log covers, and `isOwnOnly` all
    * entries of other programs. `isKnown` selects the types that the recipient knows.
@@ -334,35 +251,15 @@ export class KvMachine {
       !(isWithheld && this.#replica.types.get(codecId)?.logs === 'parts')
     const asSent = (entry: Entry): Entry | undefined => this.foreignEntries.sendable(entry, isOwnOnly)
     const extensionsOf = ({ key, type }: Entry): Partial<KvPair> | undefined => {
-      const savedAtMs = this.#restorer.savedAtOf(key, now)
+      const savedAtMs = this.restorer.savedAtOf(key, now)
       const ownNames = type.without && this.foreignEntries.ownNames(key)
       return savedAtMs ? { savedAtMs } : ownNames && { ownNames }
     }
-    return this.#fullStates.encode(this.#fullStates.encodable(onSkipped, isSent, asSent), extensionsOf, headOf)
-  }
-
-  /** The entries of {@link fullState}. */
-  sendable(): readonly Entry[] {
-    return this.#fullStates.encodable()
-  }
-
-  /** Upper bound of the size of the full state. */
-  get stateBytes(): number {
-    return this.#replica.entries.totalBytes
-  }
-
-  /** Whether the store is large enough to benefit from {@link encodeInSteps}. */
-  get isLarge(): boolean {
-    return this.#replica.entries.totalBytes >= LARGE_VALUE_BYTES
-  }
-
-  /** See {@link FullStates.encodeInSteps}. */
-  encodeInSteps(): Iterator<unknown> {
-    return this.#fullStates.encodeInSteps()
+    return this.fullStates.encode(this.fullStates.encodable(onSkipped, isSent, asSent), extensionsOf, headOf)
   }
 
   #clockStepped(setBackMs: number): void {
-    if (setBackMs > 0) this.#replica.entries.revisit(this.#replica.wallNow)
+    if (setBackMs > 0) this.table.revisit(this.#replica.wallNow)
     if (setBackMs > 0) this.#writer.clockSetBack()
     this.#replica.effects.push({ kind: 'clock-stepped', setBackMs })
   }
@@ -375,7 +272,7 @@ export class KvMachine {
     this.#replica.types.set(codecId, rules)
     this.undeclared.deleteCodec(codecId)
     this.#replica.effects.push({ kind: 'declared', codecId })
-    this.#restorer.declared(rules)
+    this.restorer.declared(rules)
   }
 
   #settle(key: string, { outcome, cause, change }: Result): void {
@@ -411,7 +308,7 @@ export class KvMachine {
         })
         return this.staleData.pending.clear()
       case 'hints':
-        return this.#restorer.useHints()
+        return this.restorer.useHints()
     }
   }
 }

@@ -22,7 +22,7 @@ export interface ValueBuckets {
 }
 
 export class SyncDigests {
-  readonly #machine: Pick<KvMachine, 'entry' | 'digests' | 'types'>
+  readonly #machine: KvMachine
   readonly #system: KvSystem
   readonly #sliceMs: number
   readonly #valueBuckets = new WeakMap<object, ValueBuckets>()
@@ -30,7 +30,7 @@ export class SyncDigests {
   #sliceEndsAt = Number.NEGATIVE_INFINITY
   #nextTurn: Promise<void> | undefined
 
-  constructor(machine: Pick<KvMachine, 'entry' | 'digests' | 'types'>, system: KvSystem, sliceMs: number) {
+  constructor(machine: KvMachine, system: KvSystem, sliceMs: number) {
     this.#machine = machine
     this.#system = system
     this.#sliceMs = sliceMs
@@ -38,7 +38,7 @@ export class SyncDigests {
 
   /** Computes the digest of each bucket of keys, over all value types. */
   async ofBuckets(): Promise<number[]> {
-    const { digests } = this.#machine
+    const { digests } = this.#machine.table
     await this.#inSlices(digests.update())
     // An update in steps can leave out keys, and a write that neither side counts would look delivered.
     Array.from(digests.update())
