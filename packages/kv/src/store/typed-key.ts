@@ -5,7 +5,7 @@ import { droppableIf, isIteration, isThenable, messageOf, shown } from '@hearsay
 import { rulesOf } from '../rules/resolve.ts'
 import { KvError } from '../types/errors.ts'
 import { assertNoSurplus, callChecks, checkOptionsOf, NO_OPTIONS } from '../types/options.ts'
-import type { AnyValueType, ValueType } from '../types/value-type.ts'
+import type { ValueType } from '../types/value-type.ts'
 import type { WriteOptions } from '../values/common.ts'
 import type { Counter } from '../values/counter.ts'
 import { assertNotStoredObject, use } from '../values/drafts.ts'
@@ -18,6 +18,7 @@ import { NAME, type Register, register } from '../values/register.ts'
 import { surplusOfDelete } from './arguments.ts'
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
 import { assertFunction, type CasOptions, type UpdatedValue, type UpdateResult, withValueOf } from './edits.ts'
+import type { KvStore } from './kv-store.ts'
 import { assertNotTransformedAgain, mutableCopyOf, parse } from './schemas.ts'
 import type { WatchOptions } from './subscribers.ts'
 import type { WarnOfKey } from './warnings.ts'
@@ -83,22 +84,7 @@ export interface CrdtKey<State> {
   watch(options?: Pick<WatchOptions, 'signal'>): AsyncIterableIterator<ReadState<State>>
 }
 
-/** The part of `KvStore` that a key uses. */
-interface Store {
-  readonly closing: AbortSignal
-  type(codecId: string): AnyValueType | undefined
-  declare(type: AnyValueType): void
-  get<State>(key: string, type: ValueType<State>): State | undefined
-  entry(key: string): { readonly deleted: boolean } | undefined
-  update<State>(
-    key: string,
-    type: ValueType<State>,
-    fn: (state: State) => State | Promise<State>,
-    options?: UpdateOptions,
-  ): Promise<UpdatedValue<State>>
-  delete(key: string): Promise<UpdateResult>
-  watch(key: string, options: WatchOptions): AsyncIterator<unknown>
-}
+type Store = Pick<KvStore, 'closing' | 'type' | 'declare' | 'get' | 'entry' | 'update' | 'delete' | 'watch'>
 
 export function bindKey(
   store: Store,
@@ -111,10 +97,15 @@ export function bindKey(
 }
 
 const SET_USAGE = '`set(value, { ttlMs })`, or `update((value) => ({ ...value, field }))` for one field'
-const GET_REMEDY = 'use `key.get().get(name)` for an entry of a map, or `??` for a default'
 
-const deleteKey = (store: Store, name: string, surplus: readonly unknown[]): Promise<UpdateResult> =>
-  surplus.length > 0 ? Promise.reject(surplusOfDelete('key.delete()')) : store.delete(name)
+/** The members that both kinds of key have. */
+const sharedMembers = <Value>(store: Store, name: string, get: () => Value, warn: WarnOfKey) => ({
+  name,
+  get,
+  delete: (...surplus: unknown[]): Promise<UpdateResult> =>
+    surplus.length > 0 ? Promise.reject(surplusOfDelete('key.delete()')) : store.delete(name),
+  watch: (options: Pick<WatchOptions, 'signal'> = {}) => watchKey(store, name, get, options, warn),
+})
 
 function crdtKey(store: Store, { name, type }: CrdtKeyDefinition<unknown>, warn: WarnOfKey): CrdtKey<unknown> {
   if (store.type(type.codecId) === undefined) store.declare(type)
@@ -126,18 +117,10 @@ function crdtKey(store: Store, { name, type }: CrdtKeyDefinition<unknown>, warn:
       state === undefined || (isDeletionSticky && store.entry(name)?.deleted) ? (absent ?? type.empty()) : state
     ) as ReadState<unknown>
   }
-  const key: CrdtKey<unknown> = {
-    name,
-    get(surplus?: unknown) {
-      // A callback, as in `.then(key.get)`, receives arguments that are not meant for it.
-      if (surplus !== undefined && this === key) assertNoSurplus('key.get()', surplus, GET_REMEDY)
-      return get()
-    },
+  return {
+    ...sharedMembers(store, name, get, warn),
     update: (fn, options) => store.update(name, type, fn, options) as Promise<UpdatedValue<ReadState<unknown>>>,
-    delete: (...surplus: unknown[]) => deleteKey(store, name, surplus),
-    watch: (options = {}, surplus?: unknown) => watchKey(store, name, get, options, surplus, warn),
   }
-  return key
 }
 
 function valueKey(
@@ -209,13 +192,8 @@ function valueKey(
     const isSame = Object.is(value, current) ? encodesSameValue(bytes, stored) : compareBytes(bytes, stored) === 0
     return isSame ? state : edit
   }
-  const key: TypedKey<unknown> = {
-    name,
-    get(surplus?: unknown) {
-      // A callback, as in `.then(key.get)`, receives arguments that are not meant for it.
-      if (surplus !== undefined && this === key) assertNoSurplus('key.get()', surplus, GET_REMEDY)
-      return get()
-    },
+  return {
+    ...sharedMembers(store, name, get, warn),
     set: (value, options, collection?: unknown) =>
       droppableIf(isClosed, () => {
         const hasOptions = options !== undefined && !isIteration(value, options, collection)
@@ -246,10 +224,7 @@ function valueKey(
           }, rest)
         },
       ),
-    delete: (...surplus: unknown[]) => deleteKey(store, name, surplus),
-    watch: (options = {}, surplus?: unknown) => watchKey(store, name, get, options, surplus, warn),
   }
-  return key
 }
 
 const kindOf = (value: unknown): string =>
@@ -274,12 +249,9 @@ function watchKey<Value>(
   name: string,
   get: () => Value,
   options: Pick<WatchOptions, 'signal'>,
-  surplus: unknown,
   warn: WarnOfKey,
 ): AsyncIterableIterator<Value> {
-  const usage = '`for await (const value of key.watch({ signal }))`'
-  checkOptionsOf('key.watch()', options, callChecks.keyWatch, usage)
-  assertNoSurplus('key.watch()', surplus, `use ${usage}`)
+  checkOptionsOf('key.watch()', options, callChecks.keyWatch, '`for await (const value of key.watch({ signal }))`')
   const changes = store.watch(name, { ...options, prefix: false })
   const read = (): IteratorResult<Value> | undefined => {
     try {
