@@ -2,7 +2,6 @@
 
 export { isStorePair } from './member/shared-channel.ts'
 export { leaveChecks } from './member/store-replication.ts'
-export { PublishedState } from './published/published-state.ts'
 export {
   decodeFullState,
   decodePair,
@@ -18,7 +17,6 @@ export {
   snapshotHeader,
 } from './replica/codec.ts'
 export { concatLogs, EMPTY_LOG, isValidLog } from './replica/deletion-log.ts'
-export { PUBLISHED_PREFIX } from './replica/reserves.ts'
 export { LOG_PAIR } from './replica/stale-data.ts'
 export type { SavedStore, SavedValues } from './store/saved-store.ts'
 export { DEFAULT_BUCKETS_S, Histogram } from './telemetry/metrics.ts'

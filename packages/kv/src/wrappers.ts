@@ -18,7 +18,7 @@ import {
   replacementWith,
   type UpdatedValue,
   type UpdateResult,
-  withValue,
+  withValueOf,
 } from './store/edits.ts'
 import type { KvStore } from './store/kv-store.ts'
 import { assertValidName, type KvChange, type WatchOptions } from './store/subscribers.ts'
@@ -215,7 +215,7 @@ export class MultiClient implements KvClient {
         const result = await store.update(key, type, fn, options)
         if ('value' in result) return result as UpdatedValue<State>
         const value = store.get(key, type) ?? (rulesOf(type).absent as State | undefined) ?? type.empty()
-        return withValue({ ...result }, value)
+        return withValueOf({ ...result }, () => value)
       },
       options?.signal,
     )

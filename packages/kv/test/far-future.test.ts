@@ -1,7 +1,7 @@
 // Far-future timestamps lose every conflict, are never altered, and are reported with the writer's name.
 import { describe, expect, it } from 'vitest'
+import type { KvImplausible } from '../src/index.ts'
 import { KvStore } from '../src/store/kv-store.ts'
-import type { KvImplausible } from '../src/store/subscribers.ts'
 import type { QueuedBroadcast } from '../src/types/delegate.ts'
 import { asUnixMs, MAX_CLOCK_SKEW_MS } from '../src/types/system.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'

@@ -135,7 +135,7 @@ describe('the gossip queue', () => {
     const { sent, asked } = setUp()
     const [system, abort] = [new VirtualSystem(), new AbortController()]
     const exchange = watched(
-      sent.exchange(['a', 'b'], abort.signal, { arm: system.arm.bind(system), random: () => 0 }).then(() => 'done'),
+      sent.exchange(['a', 'b'], abort.signal, Object.assign(system, { random: () => 0 })).then(() => 'done'),
     )
     sent.answered('a')
     await system.advance(500)

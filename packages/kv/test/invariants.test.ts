@@ -271,7 +271,7 @@ describe('a table at its limits', () => {
           members: (pick) => input({ kind: 'members', names: names.filter((_, bit) => pick & (1 << bit)) }),
           fail: (pick) =>
             input({
-              kind: choose(['lost', 'send-failed', 'repair-failed'] as const, pick),
+              kind: choose(['lost', 'send-failed'] as const, pick),
               member: choose(names, pick >> 4),
             }),
           reply: (pick) =>

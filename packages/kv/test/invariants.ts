@@ -247,9 +247,8 @@ export const checks: Readonly<Record<string, Check>> = {
       ascending(messages.map(({ id }: Untyped) => id))
     }
   },
-  DskitServers({ options, known, turn, hasAskedPeers }) {
+  DskitServers({ options, known }) {
     ok(known.size === 0 || options.machine.foreignEntries.isShared)
-    equal(turn !== undefined, hasAskedPeers)
   },
   EncodeAhead({ steps, disarm, isClosed }) {
     ok(steps === undefined || (disarm === undefined && !isClosed))
@@ -304,8 +303,7 @@ export const checks: Readonly<Record<string, Check>> = {
     if (!isClosed) for (const member of behind) ok(links.find(member))
     ok(!isClosed || fields(repairs).repairs.size === 0)
   },
-  Dissemination({ outgoing, lastOutgoing, localCount, batchedCount, inFlight, cancelFlush }) {
-    equal(outgoing.length, localCount - batchedCount)
+  Dissemination({ outgoing, lastOutgoing, batchedCount, inFlight, cancelFlush }) {
     equal(lastOutgoing, new Map(outgoing.map((each: Untyped) => [each.key, each])))
     ascending([...inFlight, batchedCount])
     ok(outgoing.length === 0 || cancelFlush !== undefined)

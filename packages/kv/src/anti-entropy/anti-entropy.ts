@@ -20,8 +20,10 @@ import type { Entry } from '../replica/entry.ts'
 import { asUnixMs, randomBelow, type UnixMs } from '../types/system.ts'
 import type { AnyValueType } from '../types/value-type.ts'
 import { addDigests } from '../values/common.ts'
-import { LOG_CODEC } from './log-sync.ts'
 import type { UnappliedPairs } from './unapplied-pairs.ts'
+
+/** The id of the deletion log in `totals`. It cannot collide with a value type, because a codec id is never empty. */
+export const LOG_CODEC: number = digestOf('')
 
 /** Interval between comparisons with a random member, unless a loss or a repair triggers one earlier. */
 export const COMPARE_INTERVAL_MS = 30_000
@@ -65,7 +67,7 @@ export interface ComparedStore {
   readonly digests: Pick<BucketDigests, 'update' | 'of'>
   /** Types whose values may be sent. */
   types(): readonly AnyValueType[]
-  /** The deletion log. This module sends only its digest; `log-sync.ts` exchanges the records. */
+  /** The deletion log. This module sends only its digest; `DirectReplicator` exchanges the records. */
   readonly log: DeletionLog
   readonly unapplied: UnappliedPairs
   /** The number of new keys that the store would accept. */
@@ -77,7 +79,7 @@ type ComparisonMessage = TotalsMessage | BucketsMessage | KeysMessage | Differen
 export type ComparisonInput =
   /** The set of reachable members has changed. */
   | { readonly kind: 'members'; readonly names: readonly string[] }
-  /** A change may not have reached a member. */
+  /** A change or a repair may not have reached a member, which may have counted the attempt. */
   | { readonly kind: 'lost'; readonly member: string }
   /** A repair delivered data that other members may lack too. */
   | { readonly kind: 'learned' }
@@ -88,7 +90,7 @@ export type ComparisonInput =
   /** The clock has stepped, so values that were rejected earlier may be accepted now. */
   | { readonly kind: 'clock-stepped' }
   | { readonly kind: 'message'; readonly member: string; readonly message: ComparisonMessage }
-  | { readonly kind: 'send-failed' | 'repair-failed'; readonly member: string }
+  | { readonly kind: 'send-failed'; readonly member: string }
   /** Performs one step of the pending work; see {@link AntiEntropy.isWorking}. */
   | { readonly kind: 'work' }
   | { readonly kind: 'deadline' }
@@ -195,12 +197,6 @@ export class AntiEntropy {
         break
       case 'send-failed':
         if (this.#round?.member === input.member) this.#failRound()
-        break
-      case 'repair-failed':
-        // The member may have counted attempts for values that were never delivered.
-        this.#lossy.add(input.member)
-        this.#due.add(input.member)
-        this.#compareSoon()
         break
       case 'work':
         this.#doWork()

@@ -3,6 +3,7 @@
  * neighbours and to a few members at growing distances, so that both its connections and the hops of a broadcast grow
  * with the logarithm of the cluster size.
  */
+import { countLeading } from '../replica/prefix-index.ts'
 
 /**
  * Number of successors, and of predecessors, that are peers. A cluster of up to 33 members is therefore a full mesh.
@@ -87,13 +88,7 @@ export class Overlay {
 
   /** The position of the first member that does not precede `name`. */
   #position(name: string): number {
-    let [low, high] = [0, this.members.length]
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.#precedes(this.members[middle]!, name)) low = middle + 1
-      else high = middle
-    }
-    return low
+    return countLeading(this.members.length, (position) => this.#precedes(this.members[position]!, name))
   }
 
   /** Compares two names in circular order, in which the local member comes last. */

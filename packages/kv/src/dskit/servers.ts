@@ -22,13 +22,11 @@ interface DskitServersOptions {
 }
 
 export class DskitServers {
-  // Invariants: the foreign entries count as shared while `#known` has a server. `#turn` is set exactly if
-  // `#hasAskedPeers`.
+  // Invariant: the foreign entries count as shared while `#known` has a server.
   readonly #options: DskitServersOptions
   /** The servers that were alive or suspect at the last check. */
   #known: ReadonlySet<string> = new Set()
   #warnAtMs: number | undefined
-  #hasAskedPeers = false
   #turn: number | undefined
 
   constructor(options: DskitServersOptions) {
@@ -70,6 +68,7 @@ export class DskitServers {
   #fetch(): void {
     const { host, system, machine, closing } = this.#options
     if (closing.aborted || this.#known.size === 0) return
+    const isFirstFetch = this.#turn === undefined
     // The clock spreads members over the servers, and each retry takes the next one.
     this.#turn = (this.#turn ?? Math.floor(system.wallNow())) + 1
     const first = this.#turn
@@ -80,9 +79,8 @@ export class DskitServers {
     // Another process may answer at the address of a suspect.
     const alive = (): string[] => host.dskitMembers!().flatMap(({ name, isAlive }) => (isAlive ? [name] : []))
     if (machine.foreignEntries.isRemembering) exchangeWithSome(alive(), 1)
-    if (this.#hasAskedPeers) return
+    if (!isFirstFetch) return
     // Only hearsay members can tell which entries are hearsay's, and in a deploy they are about to leave.
-    this.#hasAskedPeers = true
     exchangeWithSome(
       host.memberNames!().filter((name) => runsHearsay(host.incarnationOf!(name) ?? 0)),
       ASKED_PEERS,

@@ -49,29 +49,23 @@ export class Backlog {
     if (item.class === 'local') this.#newBytes += item.payload.length
     older?.onFinished('superseded')
     while (this.#byName.size > MAX_WAITING_CHANGES || (this.#bytes > MAX_WAITING_CHANGE_BYTES && this.#byName.size > 1))
-      this.#oldest()?.onFinished('pruned')
+      this.#removeOldest()?.onFinished('pruned')
   }
 
   /** Removes and returns the next change to gossip. */
   next(): QueuedBroadcast | undefined {
     if (this.#byName.size === 0) return undefined
     this.#turn = (this.#turn + 1) % TURNS
-    return this.#turn === 0 ? this.#oldest() : this.#newest()
+    return this.#turn === 0 ? this.#removeOldest() : this.#remove(this.#byName.newest![0])
   }
 
   /** Removes all changes, and finishes each with the given reason. */
   clear(end: KvBroadcastEnd): void {
-    for (let item = this.#oldest(); item; item = this.#oldest()) item.onFinished(end)
+    for (let item = this.#removeOldest(); item; item = this.#removeOldest()) item.onFinished(end)
   }
 
-  #newest(): QueuedBroadcast | undefined {
-    const { newest } = this.#byName
-    return newest && this.#remove(newest[0])
-  }
-
-  #oldest(): QueuedBroadcast | undefined {
-    const { oldest } = this.#byName
-    return oldest && this.#remove(oldest[0])
+  #removeOldest(): QueuedBroadcast | undefined {
+    return this.#byName.oldest && this.#remove(this.#byName.oldest[0])
   }
 
   #remove(name: string): QueuedBroadcast | undefined {

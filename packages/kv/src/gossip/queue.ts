@@ -3,8 +3,7 @@
  * slow.
  */
 
-import type { Disarm } from '@hearsay/runtime'
-import { whenAborted } from '@hearsay/runtime/internal'
+import { pause, whenAborted } from '@hearsay/runtime/internal'
 import type { Counters } from '../telemetry/metrics.ts'
 import type { KvBroadcast, KvBroadcastEnd, KvHost, QueuedBroadcast } from '../types/delegate.ts'
 import { type KvSystem, randomBelow } from '../types/system.ts'
@@ -156,31 +155,18 @@ export class SentChanges {
    * Exchanges full states with some of the members, and resolves when all of them have responded or the signal aborts.
    * The response of a member with an empty store is not reported, so the exchange is retried.
    */
-  async exchange(
-    members: readonly string[],
-    signal: AbortSignal,
-    { arm, random }: Pick<KvSystem, 'arm' | 'random'>,
-  ): Promise<void> {
+  async exchange(members: readonly string[], signal: AbortSignal, system: KvSystem): Promise<void> {
     if (members.length === 0 || signal.aborted) return
-    await new Promise<void>((resolve) => {
-      const exchange = {
-        members: new Set(stateReceivers(members, random)),
-        done: () => {
-          this.#exchanges.delete(exchange)
-          stopListening()
-          disarm()
-          resolve()
-        },
-      }
-      const stopListening = whenAborted(signal, exchange.done)
-      this.#exchanges.add(exchange)
-      let disarm: Disarm = () => {}
-      const request = (): void => {
-        disarm = arm(EXCHANGE_RETRY_MS, request, true)
-        for (const member of exchange.members) this.host?.exchangeWith?.(member)
-      }
-      request()
-    })
+    const ended = new AbortController()
+    const exchange = { members: new Set(stateReceivers(members, system.random)), done: () => ended.abort() }
+    const stopListening = whenAborted(signal, exchange.done)
+    this.#exchanges.add(exchange)
+    while (!ended.signal.aborted) {
+      for (const member of exchange.members) this.host?.exchangeWith?.(member)
+      await pause(system, EXCHANGE_RETRY_MS, ended.signal)
+    }
+    this.#exchanges.delete(exchange)
+    stopListening()
   }
 
   /** Records that a member has sent its state, which implies that it has received the local one. */

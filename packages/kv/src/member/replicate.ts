@@ -43,8 +43,6 @@ const checks: Checks<ReplicateOptions> = {
   node: internal(checkedLater),
 }
 
-const replicated = new WeakSet<KvStore>()
-
 /**
  * Replicates a store among the members of a memberlist. Call it before `memberlist.start()`.
  *
@@ -63,15 +61,13 @@ export function replicate(store: KvStore, options: ReplicateOptions): Replicatio
   const messaging = options.messaging as Messaging | undefined
   const problem = orderProblem(store, memberlist) ?? messaging?.storeProblem(memberlist)
   if (problem) throw new KvError('OPTION_INVALID', problem)
-  const replication = new StoreReplication(store, { ...options, memberlist, messaging })
-  replicated.add(store)
-  return replication
+  return new StoreReplication(store, { ...options, memberlist, messaging })
 }
 
 function orderProblem(store: KvStore, { phase }: Memberlist): string | undefined {
   if (phase === 'closed') return 'the memberlist is closed. Create a new one, and call replicate() before its start().'
   if (phase !== 'new') return 'the memberlist has already been started. Call replicate() before memberlist.start().'
-  if (replicated.has(store) || store.isAttached)
+  if (store.shutdown || store.isAttached)
     return 'the store is already replicated. Call replicate() once, and give each memberlist its own KvStore.'
   return undefined
 }

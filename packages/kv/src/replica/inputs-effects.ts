@@ -171,13 +171,7 @@ export type KvEffect =
       /** The sender's state of the key, if the value could be decoded and the sender is known. */
       readonly report?: MemberReport | undefined
     }
-  /** A peer sent entries from the far future. */
-  | {
-      readonly kind: 'implausible'
-      readonly key: string
-      readonly codecId: string
-      readonly entries: readonly ImplausibleEntry[]
-    }
+  | ({ readonly kind: 'implausible' } & KvImplausible)
   /** The result of a local edit. */
   | {
       readonly kind: 'settled'
@@ -207,6 +201,13 @@ export type KvEffect =
   | { readonly kind: 'type-failed'; readonly failure: KvTypeFailure }
   /** A type was declared: its values should be fetched from peers. */
   | { readonly kind: 'declared'; readonly codecId: string }
+
+/** Entries from a peer whose timestamps are implausibly far in the future. */
+export interface KvImplausible {
+  readonly key: string
+  readonly codecId: string
+  readonly entries: readonly ImplausibleEntry[]
+}
 
 /** An error thrown by a value type while expiring a value or reading it for a watcher. */
 export interface KvTypeFailure {

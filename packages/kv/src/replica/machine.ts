@@ -75,8 +75,8 @@ export class KvMachine {
     replica.now = now
     replica.wallNow = wallNow
     replica.effects = effects
-    const step = replica.clock.set(now, wallNow, cluster)
-    if (step) this.#clockStepped(step.setBackMs)
+    const setBackMs = replica.clock.set(now, wallNow, cluster)
+    if (setBackMs !== undefined) this.#clockStepped(setBackMs)
     switch (input.kind) {
       case 'declare':
         this.#declare(input.type)

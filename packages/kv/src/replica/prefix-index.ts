@@ -59,7 +59,7 @@ export class PrefixIndex {
 const countBefore = (keys: readonly string[], key: string): number => countLeading(keys.length, (at) => keys[at]! < key)
 
 /** Counts, by binary search, the leading indexes for which `holds` is true. */
-function countLeading(length: number, holds: (index: number) => boolean): number {
+export function countLeading(length: number, holds: (index: number) => boolean): number {
   let low = 0
   for (let high = length; low < high; ) {
     const middle = (low + high) >>> 1

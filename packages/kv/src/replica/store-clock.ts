@@ -26,12 +26,6 @@ function timesIn(cluster: ClusterClock | undefined, wallNow: UnixMs): Times {
   return { wallNow, orderNow, plausibleNow: offsetMs > 0 || cluster?.isClockOutvoted?.() ? orderNow : wallNow }
 }
 
-/** A step of the wall clock, or of the cluster's time. */
-export interface ClockStep {
-  /** How far the wall clock is now behind its last reading; 0 if it is not. */
-  readonly setBackMs: number
-}
-
 export class StoreClock {
   // Invariant: after the first reading, `#latestMs` is not before `times.orderNow`.
   /** The current clock readings. */
@@ -41,8 +35,11 @@ export class StoreClock {
   /** A high-water mark of `orderNow`. It is reset if it gets too far ahead for other members to accept. */
   #latestMs = 0
 
-  /** Reads the clocks. Returns the step since the last call, if there was one. */
-  set(now: number, wallNow: UnixMs, cluster: ClusterClock | undefined): ClockStep | undefined {
+  /**
+   * Reads the clocks. If the wall clock or the cluster's time has stepped since the last call, returns how far the wall
+   * clock is now behind its last reading, or 0 if it is not.
+   */
+  set(now: number, wallNow: UnixMs, cluster: ClusterClock | undefined): number | undefined {
     const before = this.times
     const elapsedMs = now - (this.#now ?? Number.NaN)
     this.#now = now
@@ -54,7 +51,7 @@ export class StoreClock {
     if (this.#latestMs < orderNow || this.#latestMs > orderNow + MAX_ORDER_SKEW_MS) this.#latestMs = orderNow
     const isStep = (fromMs: number, toMs: number): boolean => Math.abs(toMs - fromMs - elapsedMs) >= MIN_STEP_MS
     if (!isStep(before.wallNow, wallNow) && !isStep(before.plausibleNow, plausibleNow)) return undefined
-    return { setBackMs: Math.max(0, before.wallNow - wallNow) }
+    return Math.max(0, before.wallNow - wallNow)
   }
 
   /** Advances the high-water mark to the time of a restored snapshot, unless that is too far ahead. */

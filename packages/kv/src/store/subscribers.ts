@@ -6,14 +6,13 @@
 import { EventEmitter } from 'node:events'
 import { EventStream } from '@hearsay/runtime'
 import { Fifo, guarded, shown } from '@hearsay/runtime/internal'
-import type { KvEffect, KvOutcome, KvTypeFailure, PairChannel } from '../replica/inputs-effects.ts'
+import type { KvEffect, KvImplausible, KvOutcome, KvTypeFailure, PairChannel } from '../replica/inputs-effects.ts'
 import { isAccepted } from '../replica/inputs-effects.ts'
 import type { KvMachine } from '../replica/machine.ts'
 import { type ChangeNote, type ChangeOrigin, PendingChanges } from '../replica/pending-changes.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import { KvError } from '../types/errors.ts'
 import type { KvSystem } from '../types/system.ts'
-import type { ImplausibleEntry } from '../types/value-type.ts'
 import { WatcherIndex } from './watcher-index.ts'
 
 /** Prefixes whose overflowed watches are counted individually. Further ones are counted under `_OTHER`. */
@@ -58,13 +57,6 @@ export interface KvRejection {
   readonly channel: PairChannel
   readonly outcome: KvOutcome
   readonly cause: unknown
-}
-
-/** Entries from a peer whose timestamps are implausibly far in the future. */
-export interface KvImplausible {
-  readonly key: string
-  readonly codecId: string
-  readonly entries: readonly ImplausibleEntry[]
 }
 
 /** The events that a store emits. */
@@ -195,9 +187,11 @@ export class Subscribers {
         const { key, codecId, entries } = effect
         return this.#waiting.push(() => this.#emit('implausible', { key, codecId, entries }))
       }
-      case 'received':
+      case 'received': {
         if (isAccepted(effect.outcome)) return
-        return this.#waiting.push(() => this.#emit('rejected', rejectionOf(effect)))
+        const { key, codecId, channel, outcome, cause } = effect
+        return this.#waiting.push(() => this.#emit('rejected', { key, codecId, channel, outcome, cause }))
+      }
     }
   }
 
@@ -267,10 +261,4 @@ export class Subscribers {
       return undefined
     }
   }
-}
-
-/** Converts a `received` effect to the payload of the `rejected` event. */
-export function rejectionOf(effect: Extract<KvEffect, { readonly kind: 'received' }>): KvRejection {
-  const { key, codecId, channel, outcome, cause } = effect
-  return { key, codecId, channel, outcome, cause }
 }

@@ -5,7 +5,7 @@ import { droppableIf, isIteration, isThenable, messageOf, shown } from '@hearsay
 import { rulesOf } from '../rules/resolve.ts'
 import { KvError } from '../types/errors.ts'
 import { assertNoSurplus, callChecks, checkOptionsOf, NO_OPTIONS } from '../types/options.ts'
-import type { ValueType } from '../types/value-type.ts'
+import type { AnyValueType, ValueType } from '../types/value-type.ts'
 import type { WriteOptions } from '../values/common.ts'
 import type { Counter } from '../values/counter.ts'
 import { assertNotStoredObject, use } from '../values/drafts.ts'
@@ -18,7 +18,6 @@ import { NAME, type Register, register } from '../values/register.ts'
 import { surplusOfDelete } from './arguments.ts'
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
 import { assertFunction, type CasOptions, type UpdatedValue, type UpdateResult, withValueOf } from './edits.ts'
-import type { KvStore } from './kv-store.ts'
 import { assertNotTransformedAgain, mutableCopyOf, parse } from './schemas.ts'
 import type { WatchOptions } from './subscribers.ts'
 import type { WarnOfKey } from './warnings.ts'
@@ -84,7 +83,22 @@ export interface CrdtKey<State> {
   watch(options?: Pick<WatchOptions, 'signal'>): AsyncIterableIterator<ReadState<State>>
 }
 
-type Store = Pick<KvStore, 'closing' | 'type' | 'declare' | 'get' | 'entry' | 'update' | 'delete' | 'watch'>
+/** The part of `KvStore` that a key uses. */
+interface Store {
+  readonly closing: AbortSignal
+  type(codecId: string): AnyValueType | undefined
+  declare(type: AnyValueType): void
+  get<State>(key: string, type: ValueType<State>): State | undefined
+  entry(key: string): { readonly deleted: boolean } | undefined
+  update<State>(
+    key: string,
+    type: ValueType<State>,
+    fn: (state: State) => State | Promise<State>,
+    options?: UpdateOptions,
+  ): Promise<UpdatedValue<State>>
+  delete(key: string): Promise<UpdateResult>
+  watch(key: string, options: WatchOptions): AsyncIterator<unknown>
+}
 
 export function bindKey(
   store: Store,

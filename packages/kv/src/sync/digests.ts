@@ -3,6 +3,7 @@
  * sides compute them in slices, so that the member still answers probes.
  */
 
+import { TurnBudget } from '@hearsay/runtime/internal'
 import { MAX_VALUE_BUCKETS } from '../connections/messages.ts'
 import { BUCKETS, digestOf, placeOf, selectEntries } from '../replica/digests.ts'
 import type { KvMachine } from '../replica/machine.ts'
@@ -23,17 +24,13 @@ export interface ValueBuckets {
 
 export class SyncDigests {
   readonly #machine: KvMachine
-  readonly #system: KvSystem
-  readonly #sliceMs: number
+  /** Shared by all computations. */
+  readonly #budget: TurnBudget
   readonly #valueBuckets = new WeakMap<object, ValueBuckets>()
-  /** The end of the slice that all computations share in this event loop turn. */
-  #sliceEndsAt = Number.NEGATIVE_INFINITY
-  #nextTurn: Promise<void> | undefined
 
   constructor(machine: KvMachine, system: KvSystem, sliceMs: number) {
     this.#machine = machine
-    this.#system = system
-    this.#sliceMs = sliceMs
+    this.#budget = new TurnBudget(system, { maxMs: sliceMs })
   }
 
   /** Computes the digest of each bucket of keys, over all value types. */
@@ -87,12 +84,8 @@ export class SyncDigests {
   async #inSlices<Result>(steps: Generator<void, Result>): Promise<Result> {
     for (let step = steps.next(); ; step = steps.next()) {
       if (step.done) return step.value
-      if (this.#system.now() < this.#sliceEndsAt) continue
-      this.#nextTurn ??= new Promise<void>((resolve) => this.#system.afterIo(resolve)).then(() => {
-        this.#nextTurn = undefined
-        this.#sliceEndsAt = this.#system.now() + this.#sliceMs
-      })
-      await this.#nextTurn
+      const turnEnd = this.#budget.step()
+      if (turnEnd) await turnEnd
     }
   }
 }

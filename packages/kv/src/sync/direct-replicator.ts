@@ -10,8 +10,8 @@ import {
   type ComparedStore,
   type ComparisonEffect,
   type ComparisonInput,
+  LOG_CODEC,
 } from '../anti-entropy/anti-entropy.ts'
-import { answerLogBuckets, answerLogTotal, LOG_CODEC } from '../anti-entropy/log-sync.ts'
 import { Repairs } from '../anti-entropy/repairs.ts'
 import type { Packable } from '../connections/batches.ts'
 import {
@@ -21,6 +21,7 @@ import {
   LEAVE_NOTICE,
   type LogBucketsMessage,
   MAX_PAIR_BYTES,
+  MAX_QUESTION_BYTES,
   type PairsMessage,
   receiptOffsetAt,
   type StoreMessage,
@@ -28,10 +29,10 @@ import {
   type TotalsMessage,
 } from '../connections/messages.ts'
 import { PeerLinks } from '../connections/peer-links.ts'
+import { totalOf } from '../replica/digests.ts'
 import type { Counters } from '../telemetry/metrics.ts'
-import { Dissemination } from '../tree/dissemination.ts'
-import type { KvBroadcast, KvHost, KvPeers } from '../types/delegate.ts'
-import type { KvSystem } from '../types/system.ts'
+import { Dissemination, type DisseminationOptions } from '../tree/dissemination.ts'
+import type { KvBroadcast, KvPeers } from '../types/delegate.ts'
 import type { WriteLog } from './write-log.ts'
 
 /** Polling interval while an anti-entropy comparison waits for the state transfer of a join to finish. */
@@ -41,26 +42,19 @@ const STATE_POLL_MS = 250
 const BULK_MESSAGE_BYTES = 16 * 1024
 
 /** The parts of a store that a {@link DirectReplicator} depends on. */
-export interface DirectReplicatorOptions {
-  readonly host: KvHost
+export interface DirectReplicatorOptions
+  extends Omit<DisseminationOptions, 'links' | 'receiptOffset' | 'scheduleAntiEntropy'> {
   readonly peers: KvPeers
-  readonly system: KvSystem
   readonly sliceMs: number
   readonly counters: Counters
   readonly store: ComparedStore
   readonly log: WriteLog
-  readonly maySend: (codecId: string) => boolean
   /** Merges pairs received from a member. The callee may keep the bytes. */
   readonly merge: (message: PairsMessage, member: string, onMerged: (refused: readonly number[]) => void) => void
   /** Merges part of a member's deletion log, which is borrowed. */
   readonly mergeLog: (log: Uint8Array) => void
   /** Resolves when everything that was received so far is merged. */
   readonly idle: () => Promise<void>
-  /** Queues a change for gossip. */
-  readonly gossip: (change: KvBroadcast) => void
-  readonly isGossipSaturated: () => boolean
-  /** Sends a member what it lacks of a value that is too large for a batch. */
-  readonly syncKey: (member: string, key: string) => void
   readonly onLeaveNotice: (member: string) => void
 }
 
@@ -105,7 +99,7 @@ export class DirectReplicator {
     this.#repairs = new Repairs({
       counters,
       send: (member, payload) => this.send(member, payload),
-      onFailed: (member) => this.#comparisonDriver.input({ kind: 'repair-failed', member }),
+      onFailed: (member) => this.#comparisonDriver.input({ kind: 'lost', member }),
       onOversized: options.syncKey,
     })
     this.links = new PeerLinks({
@@ -260,24 +254,27 @@ export class DirectReplicator {
     if (total === undefined) return
     // Wait for pending merges, because a partly merged log would differ and be sent again.
     void idle().then(() => {
-      const answer = answerLogTotal(store.log, total)
-      if (answer) this.#post(member, encodeStoreMessage(answer))
+      const sums = store.log.sums()
+      if (totalOf(sums) !== total)
+        this.#post(member, encodeStoreMessage({ kind: 'log-buckets', isAnswer: false, sums }))
     })
   }
 
   /**
-   * Sends the differing log records, one message per event loop turn. The next comparison makes up for a lost message.
+   * Sends the log records that a member may lack, one message per event loop turn, and then asks for those that this
+   * member may lack. The next comparison makes up for a lost message.
    */
-  async #sendLog(member: string, message: LogBucketsMessage): Promise<void> {
+  async #sendLog(member: string, { sums, isAnswer }: LogBucketsMessage): Promise<void> {
     const { store, system, idle } = this.#options
     const sent: Promise<void>[] = []
     await idle()
-    for (const answer of answerLogBuckets(store.log, message)) {
-      sent.push(droppable(this.send(member, encodeStoreMessage(answer))))
+    // One byte is reserved for the message kind.
+    for (const records of store.log.encodeUnlike(sums, MAX_QUESTION_BYTES - 1)) {
+      sent.push(droppable(this.send(member, encodeStoreMessage({ kind: 'log-records', records }))))
       await new Promise<void>((resolve) => system.afterIo(resolve))
     }
-    await Promise.all(sent)
-    if (message.isAnswer) this.onLogSent?.(member)
+    if (isAnswer) await Promise.all(sent).then(() => this.onLogSent?.(member))
+    else this.#post(member, encodeStoreMessage({ kind: 'log-buckets', isAnswer: true, sums: store.log.sums() }))
   }
 
   #greetedBy(member: string): void {

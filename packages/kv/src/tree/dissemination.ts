@@ -70,8 +70,8 @@ export interface DisseminationOptions {
 }
 
 export class Dissemination {
-  // Invariants: `#inFlight` ascends and stays below `#batchedCount`. `#outgoing` has `#localCount - #batchedCount`
-  // changes, and a flush is scheduled while it has any.
+  // Invariants: `#inFlight` ascends and stays below `#batchedCount`. A flush is scheduled while `#outgoing` has
+  // changes.
   readonly #options: DisseminationOptions
   readonly #links: PeerLinks
   readonly #tree: BroadcastTree
@@ -83,8 +83,7 @@ export class Dissemination {
   /** Changes that arrived only with a catch-up. */
   readonly #missed: KvBroadcast[] = []
   #requests: ConfirmationRequest[] = []
-  /** Number of local changes so far. `#batchedCount` is how many of them have been put into batches. */
-  #localCount = 0
+  /** Number of local changes that have been put into batches. */
   #batchedCount = 0
   /** For each batch in flight, the number of local changes before it. In ascending order. */
   readonly #inFlight = new Set<number>()
@@ -243,7 +242,7 @@ export class Dissemination {
    * Waits until none of the local changes so far is queued or in flight. Resolves to false if the wait is cut short.
    */
   async sent(signal?: AbortSignal): Promise<boolean> {
-    const count = this.#localCount
+    const count = this.#batchedCount + this.#outgoing.length
     const hasSent = (): boolean => (this.#inFlight.values().next().value ?? this.#batchedCount) >= count
     if (!hasSent() && !signal?.aborted && !this.#isClosed)
       await new Promise<void>((resolve) => {
@@ -286,7 +285,6 @@ export class Dissemination {
   #broadcast(change: KvBroadcast, part: ChangedPart | undefined): void {
     const { key, payload } = change
     const outgoing = { key, payload, part, change, requests: [], writeCount: this.#options.log.count }
-    this.#localCount++
     this.#outgoing.push(outgoing)
     this.#lastOutgoing.set(key, outgoing)
     this.#flushSoon()

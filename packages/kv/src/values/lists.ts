@@ -1,5 +1,5 @@
 /** Joins and splits encoded MessagePack arrays, so that long ones can be encoded and decoded incrementally. */
-import { Scan } from '@hearsay/encoding/internal'
+import { concatBytes, putContainerHeader, Scan } from '@hearsay/encoding/internal'
 import { invalidValue } from './msgpack.ts'
 
 const SHORT = 0x90
@@ -11,14 +11,12 @@ const LENGTH_IN_4 = 0xdd
 export function joinLists(lists: readonly Uint8Array[]): Uint8Array {
   if (lists.length === 1) return lists[0]!
   let count = 0
-  let sizeBytes = 0
   const items = lists.map((list) => {
     const { length, start } = headerOf(list)
     count += length
-    sizeBytes += list.length - start
     return list.subarray(start)
   })
-  return withHeader(count, items, sizeBytes)
+  return withHeader(count, items)
 }
 
 /** Splits an encoded array into arrays of at most `count` items. Throws VALUE_INVALID if the bytes are not an array. */
@@ -30,7 +28,7 @@ export function* splitList(bytes: Uint8Array, count: number): Generator<Uint8Arr
     const taken = Math.min(left, count)
     for (let index = 0; index < taken; index++) scan.value(1)
     left -= taken
-    yield withHeader(taken, [bytes.subarray(begin, scan.offset)], scan.offset - begin)
+    yield withHeader(taken, [bytes.subarray(begin, scan.offset)])
   }
   scan.end()
 }
@@ -45,17 +43,7 @@ function headerOf(list: Uint8Array): { readonly length: number; readonly start: 
   return { length: token === LENGTH_IN_2 ? view.getUint16(1) : view.getUint32(1), start }
 }
 
-function withHeader(count: number, items: readonly Uint8Array[], sizeBytes: number): Uint8Array {
-  const start = count < SHORT_LENGTH ? 1 : count <= 0xffff ? 3 : 5
-  const list = new Uint8Array(start + sizeBytes)
-  const view = new DataView(list.buffer)
-  list[0] = start === 1 ? SHORT + count : start === 3 ? LENGTH_IN_2 : LENGTH_IN_4
-  if (start === 3) view.setUint16(1, count)
-  else if (start === 5) view.setUint32(1, count)
-  let at = start
-  for (const part of items) {
-    list.set(part, at)
-    at += part.length
-  }
-  return list
+function withHeader(count: number, items: readonly Uint8Array[]): Uint8Array {
+  const header = new Uint8Array(5)
+  return concatBytes([header.subarray(0, putContainerHeader(header, 0, 'array', count)), ...items])
 }
