@@ -263,6 +263,10 @@ export class Retries {
     const hasRestarted = (state: PushPull): boolean =>
       hearsayNamesAt(this.#context, state, address).length > 0 &&
       !isOtherCluster(this.#context, state, address, seed!.missingSinceMs ?? now, seed!.name!)
+    // A process that starts in the same second as its predecessor has the same incarnation. But one that had left
+    // before it was asked would not list itself as alive.
+    const isSuccessor = (state: PushPull): boolean =>
+      !leavesPeers && hearsayNamesAt(this.#context, state, address).length > 0
     if (seed && this.#isMissing(address, seed)) {
       const { failure, pauseMs = 0 } = seed
       seed.failure = undefined
@@ -274,7 +278,7 @@ export class Retries {
     this.#inquiries.ask(address, (state, answeredAt, reason = `${address} did not answer`) => {
       if (!state) decline(reason)
       else if (leavesPeers && !hasRestarted(state)) decline(`the seed at ${address} has not restarted`)
-      else if (purpose === 'last' && !hasStayingMember(this.#context, state))
+      else if (purpose === 'last' && !hasStayingMember(this.#context, state) && !isSuccessor(state))
         decline(`the members at ${address} have left`)
       else if (groups.mayJoin(address, state, answeredAt)) proceed()
       else decline(`${address} leads to a separate group of servers`)
