@@ -28,6 +28,8 @@ export const MAX_CONFIRMED_KEYS = 256
 const REMEMBER_MS = 60_000
 /** How long a write may be sent again as it was. An old one could revive a value whose tombstone has been purged. */
 const RESEND_MS = 5000
+/** Number of older writes from which comparing digests costs less than sending them, since most have arrived. */
+const MAX_RESENT_NAMES = 128
 /** Maximum number of waiting comparisons of large values. Further ones are told that all buckets differ. */
 export const MAX_WAITING_COMPARISONS = 256
 /** Stands for the exchange of deletion logs, whose messages have no id. */
@@ -161,7 +163,7 @@ export class Sync {
 
   /**
    * Returns the pairs that carry some writes, by key: recent ones as they were made, and older ones as the written
-   * entries are now. May return `undefined` if they exceed `maxBytes`.
+   * entries are now. May return `undefined` if they exceed `maxBytes`, or many are old.
    */
   #pairsOf(writes: readonly LoggedWrite[], maxBytes = Infinity): Map<string, EncodedPair[]> | undefined {
     const recentFrom = this.#store.system.now() - RESEND_MS
@@ -179,6 +181,7 @@ export class Sync {
         for (const name of names) oldNames.get(key)!.add(name)
       }
     }
+    if ([...oldNames.values()].reduce((sum, { size }) => sum + (size || 1), 0) > MAX_RESENT_NAMES) return undefined
     try {
       for (const [key, names] of oldNames) {
         if (sizeBytes > maxBytes) return undefined
