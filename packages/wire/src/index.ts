@@ -38,4 +38,12 @@ export {
 } from './packet.ts'
 export { type PacketForm, packetForm } from './recognition.ts'
 export type { Bytes, Versions } from './schema.ts'
-export * from './stream.ts'
+export {
+  encodeStreamMessage,
+  type StreamLimits,
+  type StreamOptions,
+  StreamReader,
+  type StreamReaderOptions,
+  type StreamResult,
+  type StreamRole,
+} from './stream.ts'
