@@ -161,7 +161,7 @@ async function requestState(transport: Transport, stateRequest: StateRequest): P
     new Promise((resolve) => {
       const read = (): void => {
         const result = reader.step()
-        if (reader.isExpanding && !signal.aborted) setImmediate(read)
+        if (reader.isExpanding && !signal.aborted) nodeClock.afterIo(read)
         if (result.kind === 'message') resolve(result)
         if (result.kind !== 'failed' || reader.isMemberlist === undefined) return
         const isForeign = !reader.isMemberlist && result.drop.reason !== 'empty'
