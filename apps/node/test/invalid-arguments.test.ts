@@ -44,6 +44,7 @@ describe('a node', () => {
     [() => defineTopic('chat').for('a/b').for('c'), 'encodeURIComponent'],
     [(node) => node.on('member', callback, { signal }), 'use once() or off()'],
     [(node) => node.unpublish('key', 'field'), 'publish() the rest'],
+    [(node) => node.published('key', 'a'), 'published(key).get(member)'],
     [(node) => node.partitionRing('p', { minOwners: 2 }), 'pass options to own()'],
     [(node) => node.off('member'), 'pass the function that on() got'],
     [(node) => node.close({ graceful: true }), 'use leave()'],

@@ -11,7 +11,7 @@ import {
   throwIfAny,
 } from '@hearsay/runtime/internal'
 import { rulesOf } from './rules/resolve.ts'
-import { assertPrefix, assertWatchOptions } from './store/arguments.ts'
+import { assertPrefix, assertWatchArguments } from './store/arguments.ts'
 import {
   type CasOptions,
   type Decide,
@@ -67,8 +67,8 @@ export function prefixed(client: KvClient, prefix: string): KvClient {
     mergeIn: (key, type, state, ...surplus: []) => client.mergeIn(wired(key), type, state, ...surplus),
     delete: (key, ...surplus: unknown[]) =>
       client.delete(wired(key), ...((isIteration(key, surplus[0], surplus[1]) ? [] : surplus) as [])),
-    watch: <State>(name: string, options: WatchOptions = {}) => {
-      assertWatchOptions(options)
+    watch: <State>(name: string, options: WatchOptions = {}, surplus?: unknown) => {
+      assertWatchArguments(options, surplus)
       // The default of `options.prefix` depends on the caller's name, before the namespace is added.
       assertValidName(name)
       const isPrefix = options.prefix ?? (name === '' || name.endsWith('/'))
@@ -233,8 +233,9 @@ export class MultiClient implements KvClient {
     return this.#store.delete(key, ...surplus)
   }
 
-  watch<State = unknown>(name: string, options: WatchOptions = {}): AsyncIterableIterator<KvChange<State>> {
-    assertWatchOptions(options)
+  watch<State = unknown>(name: string, options?: WatchOptions): AsyncIterableIterator<KvChange<State>>
+  watch<State>(name: string, options: WatchOptions = {}, surplus?: unknown): AsyncIterableIterator<KvChange<State>> {
+    assertWatchArguments(options, surplus)
     const ended = new AbortController()
     const signal = options.signal ? AbortSignal.any([options.signal, ended.signal]) : ended.signal
     const begin = (): Watching<State> => {

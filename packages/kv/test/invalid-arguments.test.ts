@@ -19,7 +19,7 @@ async function setUp() {
   const map = kv.key(defineKey('m', { type: lastWriterMap }))
   await map.update((state) => state.set('ann', 1).set('bob', 2))
   const untyped = Object({
-    ...{ kv, key, map, options, prefixed, defineKey },
+    ...{ kv, key, map, options, prefixed, defineKey, lastWriterMap },
     ...{ app: prefixed(kv, 'app/'), multi: new MultiClient(options) },
   })
   return { messages, untyped }
@@ -33,18 +33,23 @@ const ignore = (promise: Promise<unknown>) => promise.catch(() => {})
 it.each<[Call, string]>([
   [({ key }) => key.watch(callback), 'for await (const value of key.watch('],
   [({ map }) => map.watch(callback), 'for await (const value of key.watch('],
+  [({ key }) => key.watch({}, callback), 'for await'],
   [({ key }) => key.watch(signal), '{ signal }'],
   [({ kv }) => kv.watch('k', callback), 'for await (const change of kv.watch('],
+  [({ kv }) => kv.watch('k', {}, callback), 'for await'],
   [({ kv }) => kv.watch('', { prefix: 'app/' }), '{ prefix: true }'],
   [({ app }) => app.watch('k', callback), 'for await'],
   [({ multi }) => multi.watch('k', callback), 'for await'],
   [({ kv }) => kv.on('changed', callback), '"changed": use one of change, '],
   [({ kv }) => kv.off('changed', callback), '"changed": use one of change, '],
+  [({ kv }) => kv.on('change', callback, { once: true }), 'kv.off()'],
   [({ key }) => key.set(1, 50), '{ ttlMs }'],
   [({ key }) => key.update(() => 1, 50), 'ttlMs'],
   [({ map }) => map.update((state: unknown) => state, signal), 'signal }'],
   [({ kv }) => kv.cas('k', register, callback, 3), 'expectVersion'],
   [({ app }) => app.mergeIn('k', register, register.empty(), { ttlMs: 5 }), 'pass ttlMs to the edit'],
+  [({ map }) => map.get('name'), 'key.get().get(name)'],
+  [({ key }) => key.get('default'), '??'],
   [({ map }) => map.delete('name'), 'deletes the whole key'],
   [({ key }) => key.delete('name'), 'deletes the whole key'],
   [({ kv }) => kv.delete('m', 'name'), 'deletes the whole key'],
@@ -73,12 +78,15 @@ it.each<[Call, string]>([
   [({ map: { delete: remove } }) => remove('ann'), 'map.delete(name)'],
   [({ kv }) => kv.delete('m', undefined), 'map.delete(name)'],
   [({ kv }) => kv.delete('m', 'ann', {}), 'map.delete(name)'],
+  [({ map }) => map.get().get('eve', 0), '?? fallback'],
   [({ kv }) => kv.off('change'), 'a function'],
   [({ app }) => app.keys({}), "kv.keys('users/')"],
   [({ defineKey }) => defineKey('user').for('tenant', 'ann', {}), '.for(a).for(b)'],
   [({ defineKey }) => defineKey('user').for('a/b').for('c'), 'encodeURIComponent'],
   [({ defineKey }) => defineKey('user').for(2 ** 53), 'as strings'],
   [({ defineKey }) => defineKey('user').for('😀'.slice(0, 1)), 'unpaired surrogate'],
+  [({ defineKey }) => defineKey('user', {}, { ttlMs: 5 }), 'pass ttlMs to each write'],
+  [({ lastWriterMap }) => lastWriterMap({ ttlMs: 5 }), 'pass ttlMs to each write'],
   [({ options }) => new MultiClient({ ...options, mirrors: true }), 'did you mean mirror?'],
 ])('rejects %s, and changes nothing', async (call, remedy) => {
   const { untyped } = await setUp()

@@ -1,10 +1,10 @@
 /** The methods with which a member shares values that last as long as it does, and their link to its life cycle. */
 import type { Memberlist } from '@hearsay/membership'
 import type { Messaging } from '@hearsay/messaging'
-import { isIteration } from '@hearsay/runtime/internal'
+import { argumentChecks, isIteration } from '@hearsay/runtime/internal'
 import { PUBLISHED_PREFIX } from '../replica/reserves.ts'
 import type { KvStore } from '../store/kv-store.ts'
-import { assertKnownOptions, invalidCall } from '../types/options.ts'
+import { KvError } from '../types/errors.ts'
 import type { PlainArgument, PlainValue } from '../values/msgpack.ts'
 import { PublishedState } from './published-state.ts'
 
@@ -34,6 +34,8 @@ export interface Publishing {
     options?: { readonly signal?: AbortSignal | undefined },
   ): AsyncIterableIterator<ReadonlyMap<string, T>>
 }
+
+const { invalidCall, assertKnownOptions } = argumentChecks((message) => new KvError('OPTION_INVALID', message))
 
 /** @internal `receiver` is the name of the object that the application calls, for error messages. */
 export function startPublishing(
@@ -72,7 +74,11 @@ export function startPublishing(
       const problem = 'removes the whole value of one key: to remove a part, publish() the rest'
       return Promise.reject(invalidCall(`${receiver}.unpublish()`, problem))
     },
-    published: (key) => state.published(key),
+    published(key: string, extra?: unknown) {
+      // `keys.map(published)` passes an index.
+      if (extra === undefined || typeof extra === 'number') return state.published(key)
+      throw invalidCall(`${receiver}.published()`, 'takes only a key: use published(key).get(member)')
+    },
     watchPublished(key, options) {
       const usage = `\`for await (const values of ${receiver}.watchPublished(key))\``
       assertKnownOptions(`${receiver}.watchPublished()`, options, ['signal'], usage)

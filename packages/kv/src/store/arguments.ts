@@ -1,11 +1,13 @@
 /** Argument checks that the store, its keys and its wrappers share. */
 import { shown } from '@hearsay/runtime/internal'
-import { callChecks, checkOptionsOf, invalidCall } from '../types/options.ts'
+import { assertNoSurplus, callChecks, checkOptionsOf, invalidCall } from '../types/options.ts'
 import type { WatchOptions } from './subscribers.ts'
 
-/** Throws OPTION_INVALID unless these are the options of a `watch` by name. */
-export function assertWatchOptions(options: WatchOptions): void {
-  checkOptionsOf('kv.watch()', options, callChecks.watch, '`for await (const change of kv.watch(name, { signal }))`')
+/** Throws OPTION_INVALID for the arguments of a `watch` by name that it does not take. */
+export function assertWatchArguments(options: WatchOptions, surplus: unknown): void {
+  const usage = '`for await (const change of kv.watch(name, { signal }))`'
+  checkOptionsOf('kv.watch()', options, callChecks.watch, usage)
+  assertNoSurplus('kv.watch()', surplus, `use ${usage}`)
   if (typeof options.prefix === 'string')
     throw invalidCall('kv.watch()', 'takes a boolean as `prefix`: use `kv.watch(text, { prefix: true })`')
 }

@@ -4,7 +4,7 @@ import { asReceived } from '@hearsay/encoding/internal'
 import type { PlainArgument, PlainData } from '@hearsay/encoding/plain-data'
 import { idProblem, isIteration, isStandardSchema, type StandardSchema, shown } from '@hearsay/runtime/internal'
 import { KvError } from '../types/errors.ts'
-import { callChecks, checkOptionsOf, invalidCall, valueTypeProblems } from '../types/options.ts'
+import { assertNoSurplus, callChecks, checkOptionsOf, invalidCall, valueTypeProblems } from '../types/options.ts'
 import type { AnyValueType, ValueType } from '../types/value-type.ts'
 import type { LastWriterMap } from '../values/last-writer-map.ts'
 import { Written } from '../values/lww-value.ts'
@@ -85,6 +85,7 @@ export function defineKey(
     throw invalid('write { value: schema } or { type: valueType } as the second argument')
   if (isIteration(name, contents, collection)) return defineKey(name)
   checkOptionsOf('defineKey()', contents, callChecks.defineKey, '{ value: schema } or { type: valueType }')
+  assertNoSurplus('defineKey()', collection, 'pass ttlMs to each write')
   const { value: schema, type, default: given } = contents
   if (schema !== undefined && type !== undefined) throw invalid('give either value or type, not both')
   if (schema !== undefined && !isStandardSchema(schema))

@@ -111,15 +111,10 @@ export function bindKey(
 }
 
 const SET_USAGE = '`set(value, { ttlMs })`, or `update((value) => ({ ...value, field }))` for one field'
+const GET_REMEDY = 'use `key.get().get(name)` for an entry of a map, or `??` for a default'
 
-/** The members that both kinds of key have. */
-const sharedMembers = <Value>(store: Store, name: string, get: () => Value, warn: WarnOfKey) => ({
-  name,
-  get,
-  delete: (...surplus: unknown[]): Promise<UpdateResult> =>
-    surplus.length > 0 ? Promise.reject(surplusOfDelete('key.delete()')) : store.delete(name),
-  watch: (options: Pick<WatchOptions, 'signal'> = {}) => watchKey(store, name, get, options, warn),
-})
+const deleteKey = (store: Store, name: string, surplus: readonly unknown[]): Promise<UpdateResult> =>
+  surplus.length > 0 ? Promise.reject(surplusOfDelete('key.delete()')) : store.delete(name)
 
 function crdtKey(store: Store, { name, type }: CrdtKeyDefinition<unknown>, warn: WarnOfKey): CrdtKey<unknown> {
   if (store.type(type.codecId) === undefined) store.declare(type)
@@ -131,10 +126,18 @@ function crdtKey(store: Store, { name, type }: CrdtKeyDefinition<unknown>, warn:
       state === undefined || (isDeletionSticky && store.entry(name)?.deleted) ? (absent ?? type.empty()) : state
     ) as ReadState<unknown>
   }
-  return {
-    ...sharedMembers(store, name, get, warn),
+  const key: CrdtKey<unknown> = {
+    name,
+    get(surplus?: unknown) {
+      // A callback, as in `.then(key.get)`, receives arguments that are not meant for it.
+      if (surplus !== undefined && this === key) assertNoSurplus('key.get()', surplus, GET_REMEDY)
+      return get()
+    },
     update: (fn, options) => store.update(name, type, fn, options) as Promise<UpdatedValue<ReadState<unknown>>>,
+    delete: (...surplus: unknown[]) => deleteKey(store, name, surplus),
+    watch: (options = {}, surplus?: unknown) => watchKey(store, name, get, options, surplus, warn),
   }
+  return key
 }
 
 function valueKey(
@@ -206,8 +209,13 @@ function valueKey(
     const isSame = Object.is(value, current) ? encodesSameValue(bytes, stored) : compareBytes(bytes, stored) === 0
     return isSame ? state : edit
   }
-  return {
-    ...sharedMembers(store, name, get, warn),
+  const key: TypedKey<unknown> = {
+    name,
+    get(surplus?: unknown) {
+      // A callback, as in `.then(key.get)`, receives arguments that are not meant for it.
+      if (surplus !== undefined && this === key) assertNoSurplus('key.get()', surplus, GET_REMEDY)
+      return get()
+    },
     set: (value, options, collection?: unknown) =>
       droppableIf(isClosed, () => {
         const hasOptions = options !== undefined && !isIteration(value, options, collection)
@@ -238,7 +246,10 @@ function valueKey(
           }, rest)
         },
       ),
+    delete: (...surplus: unknown[]) => deleteKey(store, name, surplus),
+    watch: (options = {}, surplus?: unknown) => watchKey(store, name, get, options, surplus, warn),
   }
+  return key
 }
 
 const kindOf = (value: unknown): string =>
@@ -263,9 +274,12 @@ function watchKey<Value>(
   name: string,
   get: () => Value,
   options: Pick<WatchOptions, 'signal'>,
+  surplus: unknown,
   warn: WarnOfKey,
 ): AsyncIterableIterator<Value> {
-  checkOptionsOf('key.watch()', options, callChecks.keyWatch, '`for await (const value of key.watch({ signal }))`')
+  const usage = '`for await (const value of key.watch({ signal }))`'
+  checkOptionsOf('key.watch()', options, callChecks.keyWatch, usage)
+  assertNoSurplus('key.watch()', surplus, `use ${usage}`)
   const changes = store.watch(name, { ...options, prefix: false })
   const read = (): IteratorResult<Value> | undefined => {
     try {

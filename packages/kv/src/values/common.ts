@@ -3,7 +3,7 @@ import { hash } from 'node:crypto'
 import { wellFormed } from '@hearsay/encoding/internal'
 import { shown } from '@hearsay/runtime/internal'
 import { KvError } from '../types/errors.ts'
-import { callChecks, checkCallOptions } from '../types/options.ts'
+import { assertNoSurplus, callChecks, checkCallOptions } from '../types/options.ts'
 import { asUnixMs, type UnixMs } from '../types/system.ts'
 import type { PlainValue } from './msgpack.ts'
 
@@ -112,7 +112,10 @@ export const malformedJson = (path: string, what: string): KvError => new KvErro
  * same methods.
  */
 export function callable<Type extends object, Call extends () => unknown>(type: Type): Type & Call {
-  const call = (): Type => type
+  const call = (surplus?: unknown): Type => {
+    assertNoSurplus('A value type', surplus, 'pass ttlMs to each write, and a schema to defineKey(name, { value })')
+    return type
+  }
   // `Object.assign` would put the function into V8's dictionary mode, in which every call of a method needs a hash
   // lookup.
   return Object.defineProperties(call, {
