@@ -155,12 +155,14 @@ describe('the last join before a leave', () => {
     ['joins', 'an unknown member', stranger],
     ['joins', 'a member that it lists as dead', entryOf(8, HEARSAY)],
     ['joins', 'a member that has returned since its leave', entryOf(7, HEARSAY + 1)],
-    ['ignores', 'a member that has left', entryOf(7, HEARSAY)],
+    ['joins', 'a seed that has restarted in the second of its first start', entryOf(7, HEARSAY)],
+    ['ignores', 'a member that has left', entryOf(9, HEARSAY)],
     ['ignores', 'a suspect', { ...stranger, state: StateNumber.suspect }],
     ['ignores', 'itself', entryOf(1, 1, { name: 'me' })],
   ])('of a lone member %s %s', (result, _, entry) => {
     const bench = create('left')
     bench.known(8, 'dead', HEARSAY)
+    bench.known(9, 'left', HEARSAY)
     expect(joins(bench, lastJoin(bench), [entry])).toBe(result === 'joins')
   })
 })
