@@ -132,6 +132,7 @@ export class DataDir {
     )
     store.openFiles = () => (this.#opening = this.#openAtStart())
     store.closeFiles = () => this.close().then(() => this.#whyUnsaved())
+    store.saveFiles = () => this.#storeFile.saveNow()
     store.fileProblems = () => this.problems()
   }
 

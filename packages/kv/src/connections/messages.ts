@@ -64,6 +64,8 @@ export interface PairsMessage {
 /** Announces that the sender has begun to leave, so that its copy of the store no longer counts. */
 export interface LeavingMessage {
   readonly kind: 'leaving'
+  /** Whether the sender has saved everything that it had received before its first notice. */
+  readonly isSaved: boolean
 }
 
 /** Confirms that the pairs of a message have been merged. */
@@ -204,6 +206,7 @@ export const GREETING: Uint8Array = encodeBatch(new Uint8Array(0), {
 export const EMPTY_BATCH: Uint8Array = writeBatch(ROUTED, 0, [], new Uint8Array(0))
 
 export const LEAVE_NOTICE: Uint8Array = writeBatch(LEAVING, 0, [], new Uint8Array(0))
+export const SAVED_NOTICE: Uint8Array = writeBatch(LEAVING, 1, [], new Uint8Array(0))
 
 /** Encodes any message that is not a batch. */
 export function encodeStoreMessage(message: Exclude<StoreMessage, PairsMessage | LeavingMessage>): Uint8Array {
@@ -325,7 +328,7 @@ function readPairs(reader: ByteReader): PairsMessage | LeavingMessage {
   const count = reader.u16()
   const hasRange = (flags & RANGE) !== 0
   if (count !== (hasRange ? 2 : 0)) reader.fail('malformed', `a batch cannot have ${count} names`)
-  if (flags === LEAVING) return { kind: 'leaving' }
+  if (flags === LEAVING) return { kind: 'leaving', isSaved: receipt === 1 }
   const range = hasRange ? { from: readBound(reader), to: readBound(reader) } : undefined
   const [isWhole, isRouted] = [(flags & WHOLE) !== 0, (flags & ROUTED) !== 0]
   const isCatchUp = (flags & CATCH_UP) !== 0 || undefined

@@ -2,28 +2,32 @@
 import type { MemberEvent, Memberlist } from '@hearsay/membership'
 import type { Messaging } from '@hearsay/messaging'
 import { runsHearsay } from '@hearsay/runtime/internal'
-import { type Departures, type Failure, MAX_MISSING_MEMBERS } from '../sync/departures.ts'
+import type { ClusterLink } from '../store/cluster-link.ts'
+import { MAX_MISSING_MEMBERS, type Peer } from '../sync/departures.ts'
 
-type Connections = Pick<ReturnType<Messaging['connectStore']>, 'isReplaced' | 'closedAtMs'>
+/** How long the result of a dial is used. */
+const DIAL_VALID_MS = 2000
+
+type Connections = Pick<ReturnType<Messaging['connectStore']>, 'isReplaced'>
 
 /** @internal Kept out of the declarations, because this package does not depend on membership and messaging. */
 export class ExpectedMembers {
   // Invariants: `#isHearsayByPeer` never has this member, and is empty unless `#hasHadPeer`. `#probed` has at most
   // MAX_MISSING_MEMBERS names.
   readonly #memberlist: Memberlist
-  readonly #departures: Departures
+  readonly #link: ClusterLink
   readonly #connections: Connections | undefined
   /** The other live members according to the events so far, which lag behind the member list, with their kind. */
   readonly #isHearsayByPeer = new Map<string, boolean>()
   /** Without connections, a failed member counts as replaced unless it has answered a probe since the latest join. */
   readonly #probed = new Set<string>()
-  /** Whether the port of a failed member refuses connections. `undefined` while it is being dialled. */
-  readonly #refuses = new WeakMap<Failure, boolean | undefined>()
+  /** The latest dial of each address. One that is in flight has no result, and does not expire. */
+  readonly #dials = new Map<string, { readonly isRefused?: boolean; readonly untilMs: number }>()
   #hasHadPeer = false
 
-  constructor(memberlist: Memberlist, departures: Departures, connections: Connections | undefined) {
+  constructor(memberlist: Memberlist, link: ClusterLink, connections: Connections | undefined) {
     this.#memberlist = memberlist
-    this.#departures = departures
+    this.#link = link
     this.#connections = connections
   }
 
@@ -56,8 +60,8 @@ export class ExpectedMembers {
   }
 
   /** Returns the members that were declared dead recently, and have neither returned nor been replaced. */
-  missing(): Failure[] {
-    return this.#departures.missing().filter(({ member }) => !this.isReplaced(member))
+  missing(): Peer[] {
+    return this.#link.departures.missing().filter(({ member }) => !this.isReplaced(member))
   }
 
   isReplaced(member: string): boolean {
@@ -66,20 +70,26 @@ export class ExpectedMembers {
 
   /**
    * Whether none of these members is waited for, because their ports refuse connections. A member that is merely silent
-   * may be behind a partition. Returns `undefined` until a port has been tried.
+   * may be behind a partition. Returns `undefined` while the ports are being tried.
    */
-  haveExited(failures: readonly Failure[]): boolean | undefined {
-    // A member that is not one of its seeds wrote for their cluster, unless that cluster is stopping.
-    const isStopping = ({ member, atMs }: Failure): boolean =>
-      this.#departures.lastLeaveAtMs >= (this.#connections?.closedAtMs(member) ?? atMs)
-    if (failures.length > 0 && this.#memberlist.hasOnlyOtherSeeds && !failures.some(isStopping)) return false
-    const other = failures.find((failure) => this.#refuses.get(failure) !== true)
-    if (other === undefined || !other.isHearsay) return other === undefined
-    if (!this.#refuses.has(other)) {
-      this.#refuses.set(other, undefined)
-      void this.#memberlist.refuses(other.address).then((refuses) => this.#refuses.set(other, refuses))
-    }
-    return this.#refuses.get(other)
+  haveExited(peers: readonly Peer[]): boolean | undefined {
+    const { writeCount, writesAtLastLeave } = this.#link
+    // A member that is not one of its seeds wrote for others. If one of them has left since, the cluster is stopping.
+    const isJob = this.#memberlist.hasOnlyOtherSeeds && writesAtLastLeave !== writeCount
+    if (peers.some(({ isHearsay }) => isJob || !isHearsay)) return false
+    const results = peers.map(({ address }) => this.#refuses(address))
+    return results.includes(false) ? false : results.includes(undefined) ? undefined : true
+  }
+
+  #refuses(address: string): boolean | undefined {
+    const { system } = this.#memberlist.storeSupport()
+    for (const [each, { untilMs }] of this.#dials) if (untilMs <= system.now()) this.#dials.delete(each)
+    if (this.#dials.has(address)) return this.#dials.get(address)!.isRefused
+    this.#dials.set(address, { untilMs: Number.POSITIVE_INFINITY })
+    void this.#memberlist
+      .refuses(address)
+      .then((isRefused) => this.#dials.set(address, { isRefused, untilMs: system.now() + DIAL_VALID_MS }))
+    return undefined
   }
 
   get #isAlone(): boolean {

@@ -89,7 +89,8 @@ export class Handover {
     this.#startedAtMs = limit.timers.now()
     store.link.onPushPullReply = (member, state) =>
       this.#attempts.has(member) && this.#shown.set(member, shownIn(state))
-    this.#peers.announceLeave()
+    // A peer whose disk has failed can then rely on this member's.
+    this.#peers.announceLeave(store.idle().then(() => store.saveFiles?.() ?? false))
   }
 
   /** Waits until members that stay have the store, and the writes so far have been sent. */
@@ -101,7 +102,8 @@ export class Handover {
     this.#editCount = link.log.editCount
     const maxBulkBytes = bulkBytes + MAX_STATE_COPIES * stateBytes
     const wait: Wait = { sinceMs: timers.now(), maxBulkBytes, bulkBytes, isFlushed: false }
-    void (links.hasGossipOnlyMember ? this.#store : this.#peers).flushed().then(() => (wait.isFlushed = true))
+    const flushed = (links.hasGossipOnlyMember ? this.#store : this.#peers).flushed()
+    void flushed.then(() => (wait.isFlushed = true))
     // mutant: hand-over-store
     while (!closing.aborted && this.#limit.atMost(POLL_MS) > 0 && this.#poll(wait))
       await pause(timers, this.#limit.atMost(POLL_MS), signal)
@@ -135,7 +137,7 @@ export class Handover {
    */
   get wasHeld(): boolean {
     const staying = this.staying()
-    const isOver = this.#limit.atMost(POLL_MS) === 0 || staying.every((name) => this.#hasFailed(name))
+    const isOver = this.#limit.atMost(POLL_MS) === 0 || staying.every((name) => this.hasFailed(name))
     return this.#wasPushed && staying.length > 0 && isOver
   }
 
@@ -143,9 +145,9 @@ export class Handover {
     return this.#attempts.get(member)?.refused.has(key) ?? false
   }
 
-  /** Whether the latest sync with a hearsay member has failed, as it does at once if the member's port refuses. */
-  mayHaveExited(member: string): boolean {
-    return this.runsHearsay(member) && this.#hasFailed(member)
+  /** Whether the latest sync with a member has failed, as it does at once if its port refuses. */
+  hasFailed(member: string): boolean {
+    return (this.#attempts.get(member)?.failures ?? 0) > 0
   }
 
   isConnectable(member: string): boolean {
@@ -269,7 +271,7 @@ export class Handover {
       const isAnswered = await (this.#isFinal ? members.exchangeAfterLeave(member) : members.exchangeWith(member))
       return isAnswered ? (this.#shown.get(member) ?? shownIn(new Uint8Array(0))) : undefined
     }
-    const own = link.log.unconfirmed().flatMap(([key]) => (link.isOwnData(key) ? [key] : []))
+    const own = link.ownKeys()
     const data = new Map(link.data())
     // A removal may have no entry, and travels in the deletion log.
     if (data.has(LOG_PAIR.key)) for (const key of own) data.set(key, link.codecIdOf(key))
@@ -305,10 +307,6 @@ export class Handover {
     // Among Go members, one that was never reached is probably a Go member too.
     const isUnreached = link?.status === 'down' && link.firstUpAt === undefined
     return isUnreached && links.hasGossipOnlyMember ? 'push-pull' : 'connection'
-  }
-
-  #hasFailed(member: string): boolean {
-    return (this.#attempts.get(member)?.failures ?? 0) > 0
   }
 
   #startsInFlight(members: readonly string[]): number[] {

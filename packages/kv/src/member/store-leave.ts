@@ -2,6 +2,7 @@
 import type { Memberlist } from '@hearsay/membership'
 import { type MemberPart, pause, type TimeLimit } from '@hearsay/runtime/internal'
 import type { KvStore } from '../store/kv-store.ts'
+import type { Peer } from '../sync/departures.ts'
 import type { ExpectedMembers } from './expected-members.ts'
 import { Handover } from './handover.ts'
 import { type LeaveFacts, reportLeave } from './leave-outcome.ts'
@@ -9,11 +10,6 @@ import { type LeaveFacts, reportLeave } from './leave-outcome.ts'
 /** How long a leave that would otherwise reject waits until the members whose ports refuse are declared dead. */
 const VERDICT_TIMEOUT_MS = 10_000
 const POLL_MS = 50
-
-interface Peer {
-  readonly member: string
-  readonly isHearsay: boolean
-}
 
 /** @internal Kept out of the declarations, because this package does not depend on membership. */
 export class StoreLeave {
@@ -36,8 +32,8 @@ export class StoreLeave {
     return {
       prepare: (leave) => {
         if (!store.isAttached || store.link.data().next().done) return
-        const hasWrites = store.link.log.unconfirmed().some(([key]) => store.link.isOwnData(key))
-        leave.seedRetry = this.#expected.isUnjoined && hasWrites ? 'if-lost-or-unjoined' : 'if-lost'
+        const isStranded = this.#expected.isUnjoined && store.link.ownKeys().length > 0
+        leave.seedRetry = isStranded ? 'if-lost-or-unjoined' : 'if-lost'
       },
       startHandover: (leave) => {
         limit = leave.limit.part(flushTimeoutMs || Number.POSITIVE_INFINITY)
@@ -54,7 +50,8 @@ export class StoreLeave {
       },
       finishHandover: async ({ isNameInUse }) => {
         await this.#handover?.finish()
-        while (this.#isWriteAwaited() === undefined && limit.atMost(POLL_MS) > 0) await this.#pause(limit)
+        while (this.#haveExited(this.#lacking(), false) === undefined && limit.atMost(POLL_MS) > 0)
+          await pause(limit.timers, POLL_MS, limit.signal)
         if (!store.closing.aborted) facts = this.#facts(isNameInUse)
       },
       closeStore: () => store.close(),
@@ -67,49 +64,40 @@ export class StoreLeave {
 
   #facts(isNameInUse: boolean): LeaveFacts {
     const { isSaved, isAttached, link } = this.#store
-    const peers = this.#peers()
-    const hasUnconfirmedWrite = this.#unconfirmedKeys(peers).length > 0
-    const isHeld = this.#handover === undefined || this.#handover.isHeld || this.#handover.wasHeld
+    const handover = this.#handover
+    const lacking = this.#lacking()
+    const isUnconfirmed = (key: string): boolean => !isSaved || link.log.latestOf(key) > link.departures.savedWrites
     return {
       isSaved,
       isNameInUse: isNameInUse && isAttached,
       isUnjoined: this.#expected.isUnjoined && isAttached,
-      hasUnconfirmedWrite: hasUnconfirmedWrite || (isSaved && link.hasUnsentWrite),
-      isWriteAwaited: this.#isWriteAwaited() !== false,
-      isHeld: isHeld && this.#lacking(peers).length === 0,
-      peers: peers.map(({ member }) => member),
+      hasUnconfirmedWrite: this.#unheldKeys().some(isUnconfirmed) || (isSaved && link.hasUnsentWrite),
+      isWriteAwaited: this.#haveExited(lacking, false) !== true,
+      isHeld: lacking.length === 0 && (handover === undefined || handover.isHeld || handover.wasHeld),
+      peers: this.#peers().map(({ member }) => member),
     }
   }
 
   /** A member that has just exited is still listed, and only a running member can find out that it is dead. */
   async #awaitVerdicts(limit: TimeLimit): Promise<void> {
-    const memberlist = this.#memberlist
-    const refusing = new Set<string>()
-    while (this.#isWriteAwaited() && limit.atMost(POLL_MS) > 0) {
-      const staying = this.#handover!.staying().filter((member) => this.#lackingMembers().has(member))
-      const next = staying.find((member) => !refusing.has(member))
-      if (staying.length === 0 || (next !== undefined && !this.#handover!.mayHaveExited(next))) return
+    for (let lacking = this.#lacking(); limit.atMost(POLL_MS) > 0; lacking = this.#lacking()) {
+      if (!lacking.some(({ member }) => this.#isLive(member)) || this.#haveExited(lacking, true) === false) return
+      await pause(limit.timers, POLL_MS, limit.signal)
       // A member that accepts connections again, as after the restart of a proxy, can still take the store.
-      if (next === undefined) await this.#pause(limit).then(() => this.#handover!.wait())
-      else {
-        const dial = memberlist.refuses(memberlist.member(next)!.address)
-        if (!(await limit.allows(dial)) || !(await dial)) return
-        refusing.add(next)
-      }
+      await this.#handover!.wait()
     }
   }
 
-  #lackingMembers(): Set<string> {
-    return new Set(this.#lacking(this.#peers()).map(({ member }) => member))
+  /** See {@link ExpectedMembers.haveExited}. A live member counts only if `mayBeLive`, and its sync has failed. */
+  #haveExited(peers: readonly Peer[], mayBeLive: boolean): boolean | undefined {
+    const isRunning = ({ member }: Peer): boolean =>
+      this.#isLive(member) && !(mayBeLive && this.#handover!.hasFailed(member))
+    return !peers.some(isRunning) && this.#expected.haveExited(peers)
   }
 
-  /** See {@link LeaveFacts.isWriteAwaited}. Returns `undefined` while the port of a dead member is being tried. */
-  #isWriteAwaited(): boolean | undefined {
-    if (this.#store.isSaved || this.#store.closing.aborted) return false
-    const lacking = this.#lackingMembers()
-    const failures = this.#expected.missing().filter(({ member }) => lacking.has(member))
-    const haveExited = failures.length === lacking.size && this.#expected.haveExited(failures)
-    return haveExited === undefined ? undefined : !haveExited
+  #isLive(member: string): boolean {
+    const status = this.#memberlist.member(member)?.status
+    return status === 'alive' || status === 'suspect'
   }
 
   /** Returns the members that stay, or may still be running. */
@@ -118,39 +106,31 @@ export class StoreLeave {
     if (handover === undefined) return []
     const staying = handover
       .staying()
-      .filter((name) => !handover.isConnectable(name) || !this.#expected.isReplaced(name))
-    return [
-      ...staying.map((member) => ({ member, isHearsay: handover.runsHearsay(member) })),
-      ...this.#expected.missing(),
-    ]
+      .filter((member) => !handover.isConnectable(member) || !this.#expected.isReplaced(member))
+      .map((member) => {
+        const { address } = this.#memberlist.member(member)!
+        return { member, address, isHearsay: handover.runsHearsay(member) }
+      })
+    return [...staying, ...this.#expected.missing()]
   }
 
-  /** Returns those of `peers` for which an unconfirmed write is meant. */
-  #lacking(peers: readonly Peer[]): readonly Peer[] {
-    const { link } = this.#store
-    const keys = this.#unconfirmedKeys(peers)
-    if (keys.some((key) => !link.isOnlyForHearsay(link.codecIdOf(key)))) return peers
-    return keys.length > 0 ? peers.filter(({ isHearsay }) => isHearsay) : []
+  /** Returns the peers for which an unheld write is meant. A saved write needs none. */
+  #lacking(): Peer[] {
+    const { link, isSaved, closing } = this.#store
+    const keys = isSaved || closing.aborted ? [] : this.#unheldKeys()
+    const isForGo = keys.some((key) => !link.isOnlyForHearsay(link.codecIdOf(key)))
+    return keys.length === 0 ? [] : this.#peers().filter(({ isHearsay }) => isHearsay || isForGo)
   }
 
-  /**
-   * Returns the keys of the writes that none of `peers` is known to have, and that `whenPropagated` has not confirmed.
-   */
-  #unconfirmedKeys(peers: readonly Peer[]): string[] {
+  /** Returns the keys of the writes that no peer is known to have. */
+  #unheldKeys(): string[] {
     const { link } = this.#store
-    const holders = peers.map((peer) => ({ ...peer, count: link.log.countOf(peer.member) }))
+    const holders = this.#peers().map((peer) => ({ ...peer, count: link.log.countOf(peer.member) }))
     holders.sort((a, b) => b.count - a.count)
-    const isHeld = (key: string, write: number): boolean =>
-      holders.some(
-        ({ member, isHearsay, count }) =>
-          count >= write &&
-          !this.#handover!.hasRejected(member, key) &&
-          (isHearsay || !link.isOnlyForHearsay(link.codecIdOf(key))),
-      )
-    return link.log.unconfirmed().flatMap(([key, write]) => (link.isOwnData(key) && !isHeld(key, write) ? [key] : []))
-  }
-
-  #pause({ timers, signal }: TimeLimit): Promise<void> {
-    return pause(timers, POLL_MS, signal)
+    const holds = ({ member, isHearsay, count }: (typeof holders)[number], key: string): boolean =>
+      count >= link.log.latestOf(key) &&
+      !this.#handover!.hasRejected(member, key) &&
+      (isHearsay || !link.isOnlyForHearsay(link.codecIdOf(key)))
+    return link.ownKeys().filter((key) => !holders.some((holder) => holds(holder, key)))
   }
 }

@@ -114,7 +114,7 @@ export class StoreReplication implements Replication {
     const writes = messaging && node?.replication !== 'none' ? store.link.orderWrites(channelOf) : undefined
     this.#connections = messaging?.connectStore(delegate.onPeerMessage, isGossipOnly, writes)
     if (this.#connections) store.useClusterClock(this.#connections.clocks)
-    this.#expected = new ExpectedMembers(memberlist, store.link.departures, this.#connections)
+    this.#expected = new ExpectedMembers(memberlist, store.link, this.#connections)
     const { shutdown } = memberlist
     shutdown.flushTimeoutMs = settings.flushTimeoutMs ?? shutdown.flushTimeoutMs
     shutdown.add(new StoreLeave(store, memberlist, this.#expected).steps(settings.flushTimeoutMs))

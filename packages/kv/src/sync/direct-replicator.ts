@@ -24,6 +24,7 @@ import {
   MAX_QUESTION_BYTES,
   type PairsMessage,
   receiptOffsetAt,
+  SAVED_NOTICE,
   type StoreMessage,
   type SyncRequestOrReply,
   type TotalsMessage,
@@ -41,6 +42,9 @@ const STATE_POLL_MS = 250
 /** Minimum size of a message that counts as part of a bulk transfer. Backlogs and repairs are sent in batches. */
 const BULK_MESSAGE_BYTES = 16 * 1024
 
+/** A member of 0.2.0 sends this id with `value buckets`. A receipt would make it send the whole value. */
+const COMPARISON_PROBE_ID = 0xffff_fffe
+
 /** The parts of a store that a {@link DirectReplicator} depends on. */
 export interface DirectReplicatorOptions
   extends Omit<DisseminationOptions, 'links' | 'receiptOffset' | 'scheduleAntiEntropy'> {
@@ -55,7 +59,7 @@ export interface DirectReplicatorOptions
   readonly mergeLog: (log: Uint8Array) => void
   /** Resolves when everything that was received so far is merged. */
   readonly idle: () => Promise<void>
-  readonly onLeaveNotice: (member: string) => void
+  readonly onLeaveNotice: (member: string, isSaved: boolean) => void
 }
 
 export class DirectReplicator {
@@ -121,9 +125,13 @@ export class DirectReplicator {
   }
 
   /** Tells the connected members, and those that connect later, not to rely on this member's copy of the store. */
-  announceLeave(): void {
+  announceLeave(isSaved: Promise<boolean>): void {
+    const members = this.links.connected()
     this.isLeaving = true
-    for (const member of this.links.connected()) this.#post(member, LEAVE_NOTICE)
+    for (const member of members) this.#post(member, LEAVE_NOTICE)
+    void isSaved.then((saved) => {
+      if (saved) for (const member of members) this.#post(member, SAVED_NOTICE)
+    })
   }
 
   /** Fetches the values that this store has rejected, or has expired too early, because of its clock. */
@@ -202,7 +210,7 @@ export class DirectReplicator {
     }
     if (message === undefined) counters.peerMessagesInvalid++
     else if (message.kind === 'pairs') this.#takePairs({ ...message, pairs: new Uint8Array(message.pairs) }, member)
-    else if (message.kind === 'leaving') this.#options.onLeaveNotice(member)
+    else if (message.kind === 'leaving') this.#options.onLeaveNotice(member, message.isSaved)
     else if ('receipt' in message) {
       this.links.receiptArrived(member, message)
       if (message.receipt >= FIRST_SYNC_ID) this.onSyncMessage?.(member, message)
@@ -298,6 +306,7 @@ export class DirectReplicator {
    */
   #takePairs(message: PairsMessage, member: string): void {
     const { pairs, range, receipt } = message
+    if (receipt === COMPARISON_PROBE_ID) return
     if (pairs.length === 0 && range !== undefined) this.#greetedBy(member)
     const afterMerge: (() => void)[] = []
     let refused: readonly number[] | undefined

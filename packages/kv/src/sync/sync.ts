@@ -3,6 +3,7 @@
  * the handover of a leave all wait for it. A member without a connection confirms by push/pull instead.
  */
 import type { Disarm } from '@hearsay/runtime'
+import { droppable } from '@hearsay/runtime/internal'
 import { EMPTY_BATCH, encodeStoreMessage, LEAVE_NOTICE, type SyncRequestOrReply } from '../connections/messages.ts'
 import { type EncodedPair, encodeFullState, fullStateBytes } from '../replica/codec.ts'
 import type { KvMachine } from '../replica/machine.ts'
@@ -131,16 +132,19 @@ export class Sync {
   async #syncStore(member: string): Promise<string[]> {
     const { machine, log, requests, post } = this.#store
     // The notice precedes the confirmation, so two leaving members never rely on each other.
-    await this.#peers.sendAfterChanges(member, LEAVE_NOTICE)
-    if (!this.#store.channelOf(member)) throw new Error(`${member} has no store`)
+    const notice = droppable(this.#peers.sendAfterChanges(member, LEAVE_NOTICE))
+    // It also opens the channel, and keeps a check from overtaking the latest changes.
+    if (!this.#peers.dissemination.isIdle || this.#peers.connectionId(member) === undefined) await notice
+    if (!this.#store.channelOf(member)) throw await notice.then(() => new Error(`${member} has no store`))
     const transfer = this.#transfer(member, 'leave')
     const deleted = log.keysAfter(0).filter((key) => machine.entry(key) === undefined)
-    await transfer.sendKeys([...Array.from(machine.entries(), ({ key }) => key), ...deleted])
     const deletions = machine.staleData.log
-    if (!deletions.isEmpty) {
-      const request = encodeStoreMessage({ kind: 'log-buckets', isAnswer: false, sums: deletions.sums() })
-      await requests.ask(member, () => post(member, request), LOG_REQUEST)
-    }
+    const request = encodeStoreMessage({ kind: 'log-buckets', isAnswer: false, sums: deletions.sums() })
+    await Promise.all([
+      notice,
+      transfer.sendKeys([...Array.from(machine.entries(), ({ key }) => key), ...deleted]),
+      deletions.isEmpty || requests.ask(member, () => post(member, request), LOG_REQUEST),
+    ])
     return transfer.end()
   }
 

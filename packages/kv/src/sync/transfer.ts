@@ -6,7 +6,7 @@ import { type EncodedPair, encodeFullState } from '../replica/codec.ts'
 import { bucketOf, placeOf } from '../replica/digests.ts'
 import type { Channel } from './channel.ts'
 import type { SyncDigests } from './digests.ts'
-import { type Check, MAX_CHECKED_KEYS } from './messages.ts'
+import { type Check, MAX_CHECKED_KEYS, MAX_FRAGMENT_BYTES } from './messages.ts'
 import type { Requests } from './requests.ts'
 import { payloadOf, type Wanted } from './wanted.ts'
 
@@ -74,9 +74,12 @@ export class Transfer {
       for (const [index, key] of some.entries()) {
         // A recent deletion is sent even if the member lacks the key, because the deleted value may still be in flight.
         if (!differing.has(index) && !(written && own[index] === 0)) continue
-        const large = written ? undefined : largeValueOf(key)
-        if (written) for (const pair of written.get(key)!) await this.#send(key, () => pair, false)
-        else if (large) await this.sendValue(large)
+        const pairs = written?.get(key)
+        // Most of many writes have usually arrived by broadcast.
+        const isFew = pairs && pairs.reduce((sum, { length }) => sum + length, 0) < MAX_FRAGMENT_BYTES
+        const large = isFew ? undefined : largeValueOf(key)
+        if (large) await this.sendValue(large)
+        else if (pairs) for (const pair of pairs) await this.#send(key, () => pair, false)
         else await this.#send(key, () => this.#store.pairOf(key), true)
       }
     }

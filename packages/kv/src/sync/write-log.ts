@@ -105,9 +105,14 @@ export class WriteLog {
     if ((this.#latest.get(key) ?? Number.POSITIVE_INFINITY) <= count) this.#confirmed.add(key)
   }
 
-  /** Returns the written keys that {@link confirmed} has not covered, each with the number of its latest write. */
-  unconfirmed(): (readonly [key: string, write: number])[] {
-    return [...this.#latest].filter(([key]) => !this.#confirmed.has(key))
+  /** Returns the written keys that {@link confirmed} has not covered. */
+  unconfirmedKeys(): string[] {
+    return [...this.#latest.keys()].filter((key) => !this.#confirmed.has(key))
+  }
+
+  /** Returns the number of the latest write to a key. */
+  latestOf(key: string): number {
+    return this.#latest.get(key) ?? 0
   }
 
   /** Returns the number up to which the member's current process has merged or rejected every write. */

@@ -229,6 +229,11 @@ export class Dissemination {
     return outgoing !== undefined && Buffer.compare(outgoing.payload, payload) === 0
   }
 
+  /** Whether no local change is queued or in flight. */
+  get isIdle(): boolean {
+    return this.#outgoing.length + this.#inFlight.size === 0
+  }
+
   /** Resolves when the local changes so far have entered the connection to a member, or have been dropped. */
   async drain(member: string): Promise<void> {
     if (this.#outgoing.length > 0) this.#flush()

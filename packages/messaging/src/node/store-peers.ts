@@ -22,8 +22,6 @@ export interface StoreConnections {
   readonly clocks: ClockMonitor
   isReplaced(member: string): boolean
   channelOf(member: string): WriteChannel | undefined
-  /** When the connection to the member broke as it does in a crash, unless it has reconnected. */
-  closedAtMs(member: string): number | undefined
 }
 
 interface StoreConnectionParts extends Pick<StoreConnections, 'clocks'> {
@@ -59,6 +57,5 @@ export function storeConnections(parts: StoreConnectionParts): StoreConnections 
     clocks,
     isReplaced: (member) => replacements.isReplaced(member),
     channelOf: (member) => messaging.writeChannel(member),
-    closedAtMs: (member) => messaging.process(member)?.closedAtMs,
   }
 }

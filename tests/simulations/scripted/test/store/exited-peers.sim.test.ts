@@ -56,11 +56,32 @@ describe.each(['direct', 'gossip'] as const)('with %s replication', (replication
     const [a, b, c] = members
     c.process.crash()
     for (const member of [a, b]) await untilDead(member, 'c')
-    await write(a)
+    for (const member of [a, b]) await write(member)
     const first = losesWrites(a.node.leave())
     await cluster.wait(gapMs)
-    await write(b)
     expect(await cluster.finish(Promise.all([first, losesWrites(b.node.leave())]))).toEqual([false, false])
+  })
+
+  it('skips a peer that exits after it was silent', async () => {
+    const { cluster, members, untilDead, write, isPropagatedWithin } = await start('b')
+    const [a, b] = members
+    cluster.isolate(a, [b])
+    await untilDead(a, 'b')
+    await write(a)
+    expect(await isPropagatedWithin(a, 10_000)).toBe(false)
+    b.process.crash()
+    cluster.network.heal()
+    expect(await isPropagatedWithin(a, 6000)).toBe(true)
+  })
+
+  it('a job waits for its exited server although another job has left since', async () => {
+    const { members, untilDead, write, leave, isPropagatedWithin } = await start('job', 'idle')
+    const [a, job, idle] = members
+    a.process.crash()
+    await untilDead(job, 'a')
+    await leave(idle)
+    await write(job)
+    expect([await isPropagatedWithin(job, 60_000), await leave(job)]).toEqual([false, true])
   })
 
   it('waits for a peer that has fallen silent, and the leave rejects', async () => {

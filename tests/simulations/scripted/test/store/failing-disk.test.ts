@@ -109,6 +109,20 @@ describe.each([
     expect(peer.node.kv.keys()).toEqual(['key-0'])
   })
 
+  it.each([true, false])('leaves quietly if a leaving peer has saved the writes; awaited: %s', async (isAwaited) => {
+    const cluster = new Cluster()
+    const peer = await cluster.start('b', undefined, { dataDir: PATH })
+    const { fault, kv, member } = await start(cluster, { join: [peer.node.address] })
+    await cluster.wait(1000)
+    fault.code = 'ENOSPC'
+    await write(cluster, kv)
+    await cluster.wait(SAVED_MS)
+    const leaving = peer.node.leave()
+    if (isAwaited) await cluster.finish(leaving)
+    await cluster.finish(Promise.all([leaving, member.leave()]))
+    expect((await cluster.start('b', undefined, { dataDir: PATH })).node.kv.keys()).toEqual(['key-0'])
+  })
+
   it("leaves quietly as the last member if only a peer's writes are unsaved", async () => {
     const cluster = new Cluster()
     const peer = await cluster.start('b')

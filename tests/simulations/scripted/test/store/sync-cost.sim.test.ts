@@ -47,6 +47,19 @@ it('six members edit a large map and make a request, long after their earlier ed
   }
 })
 
+it.each([0, 6000])('the first call %i ms after a large edit sends little, while its receiver writes', async (ms) => {
+  const { cluster, members, sentBytes } = await start(2)
+  const [caller, receiver] = members
+  receiver!.node.handle('size', () => receiver!.node.kv.get('map', lastWriterMap())?.size)
+  await edit(caller!, (map) => upTo(10_000).reduce((all, at) => all.set(`entry ${at}`, at), map))
+  await cluster.wait(100 + ms)
+  const before = sentBytes()
+  await edit(receiver!, (map) => map.set('other', 1))
+  await edit(caller!, (map) => map.set('last', 1))
+  expect(await cluster.finish(caller!.node.request('m1', 'size'))).toBe(10_002)
+  expect(sentBytes() - before).toBeLessThan(caller!.node.kv.entry('map')!.sizeBytes / 10)
+})
+
 it('a member leaves while the others are writing to a large map', async () => {
   const { cluster, members, sizeBytes } = await withLargeMap(3)
   const [leaver, ...others] = members
