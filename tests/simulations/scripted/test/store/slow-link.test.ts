@@ -163,3 +163,27 @@ it('a join fails within three stream timeouts after the state has stopped arrivi
   expect(reasons[0]).toContain('its state stopped arriving')
   expect(warnedAtMs[0]! - stallsAt).toBeLessThan(3 * STREAM_TIMEOUT_MS)
 })
+
+it('a start whose transfer falls silent reports its seed, and gets the store once the link works again', async () => {
+  const { world, network, reasons, start, startWithStore } = slowLink()
+  await startWithStore(SEED)
+  world.schedule(2000, () => network.cut(SEED, '10.0.0.2:7946', 'both'))
+  const joiner = await start('10.0.0.2:7946', { join: [SEED], joinTimeoutMs: 1000 })
+  const reason = `${SEED} answered, but the state did not arrive`
+  expect(reasons).toEqual([`HEARSAY_SEED_UNREACHABLE: ${reason}`])
+  expect(joiner.seeds()).toEqual([{ seed: SEED, outcome: 'failed', reason }])
+  expect(await runUntil(world, () => joiner.joined, 90_000)).toBe(false)
+  network.heal()
+  expect(await runUntil(world, () => joiner.joined, 60_000)).toBe(true)
+  expect(joiner.kv.keys()).toHaveLength(KEYS)
+})
+
+it('requireJoin rejects if the transfer falls silent', async () => {
+  const { world, network, start, startWithStore } = slowLink()
+  await startWithStore(SEED)
+  world.schedule(2000, () => network.cut(SEED, '10.0.0.2:7946', 'both'))
+  await expect(start('10.0.0.2:7946', { join: [SEED], joinTimeoutMs: 1000, requireJoin: true })).rejects.toMatchObject({
+    code: 'JOIN_FAILED',
+    message: expect.stringContaining('the state did not arrive'),
+  })
+})
