@@ -106,7 +106,7 @@ describe('key.update', () => {
     const key = (await setUp('absent')).store.key(defineKey('list'))
     await key.set([{ id: 1 }])
     await expect(key.update((list) => (list as unknown[]).push(2))).rejects.toThrow('returned a primitive')
-    await expect(key.update((list) => (list as unknown[]).pop())).rejects.toThrow('returned an object')
+    await expect(key.update((list) => (list as unknown[]).pop())).rejects.toThrow('what it removed')
     await key.update((list) => ({ list }))
     expect(key.get()).toEqual({ list: [{ id: 1 }] })
   })

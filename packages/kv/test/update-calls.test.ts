@@ -106,3 +106,58 @@ it('an update of one entry neither decodes nor replaces the others', async () =>
   })
   expect(key.get().written.get('other')).toBe(other)
 })
+
+describe('a function that changes its argument', () => {
+  // biome-ignore lint/suspicious/noExplicitAny: the functions are those of a JavaScript program
+  type Case = [stored: unknown, fn: (value: any) => unknown, expected?: unknown]
+  const settings = { users: [{ id: 1 }, { id: 2 }], limits: { a: 1 } }
+  const keyWith = async (stored: unknown) => {
+    const key = new Stores().start('a').key(defineKey<unknown>('k'))
+    await key.set(stored)
+    return key
+  }
+
+  it.each<Case>([
+    [['a', 'b', 'c'], (list) => list.splice(1, 1)],
+    [['a', 'b', 'c'], (list) => list.splice(1, 0, 'x')],
+    [settings, (value) => value.users.splice(1, 1)],
+    [settings, (value) => value.users.pop()],
+    [settings, (value) => value.users.reverse()],
+    [settings, (value) => Object.assign(value.limits, { a: 2 })],
+    [settings, (value) => (value.limits = { a: 2 })],
+  ])('must not return a piece of it: %j, %s', async (stored, fn) => {
+    const key = await keyWith(stored)
+    await expect(key.update(fn)).rejects.toThrow(/nothing was written.*Return the changed value/)
+    expect(key.get()).toEqual(stored)
+  })
+
+  it.each<Case>([
+    [[3, 1, 2], (list) => ({ sorted: list.sort() }), { sorted: [1, 2, 3] }],
+    [[3, 1, 2], (list) => ({ least: list.sort()[0] }), { least: 1 }],
+    [[3, 1, 2], (list) => list.sort().filter((n: number) => n > 1), [2, 3]],
+    [[1, 2], (list) => list.push(3) && list.slice(-2), [2, 3]],
+    [[1, 2], (list) => (list.push(3) > 2 ? [] : list), []],
+    [[1, 2], (list) => list.splice(0, 1) && list.map((n: number) => n - 1), [1]],
+    [[1, 1], (list) => list.splice(0, 1) && [...list], [1]],
+    [[1, 2], (list) => list.splice(0, 1) && list, [2]],
+    [[1, 2], (list) => [...list.splice(1)], [2]],
+    [{ count: 1 }, (value) => value.count++ && { ...value }, { count: 2 }],
+    [settings, (value) => value.limits, { a: 1 }],
+  ])('may return a value that it builds: %j, %s', async (stored, fn, expected) => {
+    expect((await (await keyWith(stored)).update(fn)).value).toEqual(expected)
+  })
+
+  it('must not change a part of its copy that the last set has stored', async () => {
+    const key = new Stores().start('a').key(defineKey('k', { type: lastWriterMap<{ tags: string[] }>() }))
+    await key.update((map) => map.set('a', { tags: [] }))
+    const update = (setsAgain: boolean) =>
+      key.update((map) => {
+        const value = map.get('a')!
+        const next = map.set('a', { ...value })
+        value.tags.push('x')
+        return setsAgain ? next.set('b', { ...value }) : next
+      })
+    await expect(update(false)).rejects.toThrow('did not set it afterwards')
+    expect(Object.fromEntries((await update(true)).value)).toEqual({ a: { tags: [] }, b: { tags: ['x'] } })
+  })
+})

@@ -199,7 +199,6 @@ function valueKey(
       const remedy = 'Return the new value, or its argument to write nothing. To remove the value, call delete().'
       throw new KvError('VALUE_INVALID', `${shown(name)}: the update function returned undefined. ${remedy}`)
     }
-    if (stored && !schema) assertChangeReturned(name, stored, current, value)
     if (stored === undefined || (ttlMs !== undefined && state.written)) return state.set(value, { ttlMs })
     if (schema) return isDeepStrictEqual(value, decodeValue(stored)) ? state : state.set(value, { ttlMs })
     assertNotDefault(state, value)
@@ -239,10 +238,14 @@ function valueKey(
             noteLookup(use(state), NAME, state.written, true)
             const bytes = writtenIn(state)?.bytes
             const current = schema ? mutableCopyOf(read(state)) : bytes && decodeValue(bytes)
+            const parts = schema ? [] : trackParts(current)
+            const finish = (result: unknown): Register<unknown> => {
+              if (result !== undefined) assertChangeReturned(name, bytes!, parts, result)
+              return editFor(state, current, result, ttlMs)
+            }
             const next = fn(current)
             // A synchronous function stays synchronous, so that concurrent updates need no retries.
-            if (!isThenable(next)) return editFor(state, current, next, ttlMs)
-            return Promise.resolve(next).then((result) => editFor(state, current, result, ttlMs))
+            return isThenable(next) ? Promise.resolve(next).then(finish) : finish(next)
           }, rest)
         },
       ),
@@ -252,16 +255,35 @@ function valueKey(
   return key
 }
 
-const kindOf = (value: unknown): string =>
-  Array.isArray(value) ? 'an array' : Object(value) === value ? 'an object' : 'a primitive'
+const spliced = new WeakSet<object>()
 
-/** Throws VALUE_INVALID for a function such as `(list) => list.push(item)`, which would store the length. */
-function assertChangeReturned(name: string, stored: Uint8Array, argument: unknown, result: unknown): void {
-  if (Object(argument) !== argument || kindOf(argument) === kindOf(result) || !hasChanged(argument as object, stored))
-    return
+/** Marks what `splice` returns, whose contents do not tell it from a result of `slice` or `map`. */
+const SPLICE: PropertyDescriptor = {
+  value(this: unknown[], ...args: [number, number]): unknown[] {
+    const removed = Array.prototype.splice.apply(this, args)
+    spliced.add(removed)
+    return removed
+  },
+}
+
+/** Lists the objects in a function's argument, and gives its arrays {@link SPLICE} as a hidden method. */
+function trackParts(value: unknown, parts: object[] = []): object[] {
+  if (typeof value !== 'object' || value === null) return parts
+  parts.push(value)
+  if (Array.isArray(value)) for (const item of Object.defineProperty(value, 'splice', SPLICE)) trackParts(item, parts)
+  else if (!(value instanceof Uint8Array)) for (const name in value) trackParts((value as never)[name], parts)
+  return parts
+}
+
+/** Throws VALUE_INVALID if a function has changed its argument, the first of `parts`, and returned a piece of it. */
+function assertChangeReturned(name: string, stored: Uint8Array, parts: readonly object[], result: unknown): void {
+  if (parts.length === 0 || result === parts[0]) return
+  const has = (part: object): boolean =>
+    part === result || (!(part instanceof Uint8Array) && Object.values(part).includes(result))
+  if ((Object(result) === result && !spliced.has(result!) && !parts.some(has)) || !hasChanged(parts[0]!, stored)) return
   throw new KvError(
     'VALUE_INVALID',
-    `${shown(name)}: nothing was written, because the update function changed ${kindOf(argument)} but returned ${kindOf(result)}. Return the changed value: (list) => { list.push(item); return list }.`,
+    `${shown(name)}: nothing was written, because the update function changed its argument, but returned a primitive, a part of it, or what it removed. Return the changed value: (list) => { list.splice(1, 1); return list }. To store only that part, return a copy of it.`,
   )
 }
 

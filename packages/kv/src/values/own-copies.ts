@@ -28,6 +28,7 @@ export class OwnCopies {
   #reads: Map<Uint8Array, Link> | undefined
   /** The latest `set` of each object since the first copy was made. */
   #sets: Map<object, Link> | undefined
+  #lastSet: Link | undefined
 
   /** Returns the value of an entry, which is decoded on its first read. */
   read(name: string, bytes: Uint8Array): unknown {
@@ -38,8 +39,9 @@ export class OwnCopies {
   }
 
   noteSet(name: string, value: unknown, bytes: Uint8Array): void {
-    if (this.#reads && typeof value === 'object')
-      this.#sets = (this.#sets ?? new Map()).set(value, { value, name, bytes })
+    if (!this.#reads || typeof value !== 'object' || value === null) return
+    this.#lastSet = { value, name, bytes }
+    this.#sets = (this.#sets ?? new Map()).set(value, this.#lastSet)
   }
 
   /**
@@ -47,10 +49,11 @@ export class OwnCopies {
    * entry. `bytesIn` returns the encoding of an entry of the result.
    */
   hasLostChange(bytesIn: (name: string) => Uint8Array | undefined): boolean {
-    for (const read of this.#reads?.values() ?? []) {
-      const { value, name, bytes } = this.#sets?.get(read.value) ?? read
-      if (bytesIn(name) === bytes && hasChanged(value, bytes)) return true
-    }
+    const isLost = ({ value, name, bytes }: Link): boolean => hasChanged(value, bytes) && bytesIn(name) === bytes
+    // An object such as `{ ...copy }` shares parts with the copy, and no later `set` can have stored a change to them.
+    const isLate = this.#lastSet !== undefined && isLost(this.#lastSet)
+    for (const read of this.#reads?.values() ?? [])
+      if (isLost(this.#sets?.get(read.value) ?? read) || (isLate && hasChanged(read.value, read.bytes))) return true
     return false
   }
 }
