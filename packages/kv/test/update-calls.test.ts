@@ -1,5 +1,5 @@
 // The function of an update runs once unless another write interferes, so its caller sees the run that was stored.
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { defineKey, type KvStore, lastWriterMap, MultiClient, orSet, prefixed, register } from '../src/index.ts'
 import { Stores } from './stores.ts'
 
@@ -160,4 +160,13 @@ describe('a function that changes its argument', () => {
     await expect(update(false)).rejects.toThrow('did not set it afterwards')
     expect(Object.fromEntries((await update(true)).value)).toEqual({ a: { tags: [] }, b: { tags: ['x'] } })
   })
+})
+
+it('an update that iterates a map copies no bytes for each entry', async () => {
+  const key = new Stores().start('a').key(defineKey('k', { type: claims }))
+  const names = Array.from({ length: 1000 }, (_, index) => `e${index}`)
+  await key.update((map) => names.reduce((next, name) => next.set(name, { owner: name }), map))
+  using slice = vi.spyOn(Uint8Array.prototype, 'slice')
+  await key.update((map) => map.set('count', { owner: String([...map].length) }))
+  expect(slice.mock.calls.length).toBeLessThan(100)
 })

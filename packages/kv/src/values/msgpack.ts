@@ -54,6 +54,9 @@ export const encodeWritten = (value: unknown, path = '$'): Uint8Array =>
 /** Like {@link encodeStored}, but the result may be a view of a shared buffer, which saves an allocation. */
 export const encodePooled = (value: PlainValue): Uint8Array => encodePooledData(value, '$', invalidValue)
 
+/** Like {@link encodePooled}, for a value of the application. */
+export const encodeBriefly = (value: unknown): Uint8Array => encodePooledData(value, '$', invalidValue, writtenLimit)
+
 /**
  * Decodes one MessagePack value. The result does not reference `bytes`. Safe for untrusted input: throws VALUE_INVALID
  * unless the input is exactly one plain value.

@@ -1,6 +1,6 @@
 /** The mutable copies that one call of an update function gets of the entries that it reads. */
 import { compareBytes } from '@hearsay/encoding/internal'
-import { decodeValue, encodeStored, encodeWritten } from './msgpack.ts'
+import { decodeValue, encodeBriefly, encodeStored } from './msgpack.ts'
 
 /** Whether `encoded` is the encoding of what `stored` decodes to, which differs from `stored` for a small `bigint`. */
 export const encodesSameValue = (encoded: Uint8Array, stored: Uint8Array): boolean =>
@@ -9,7 +9,7 @@ export const encodesSameValue = (encoded: Uint8Array, stored: Uint8Array): boole
 /** Whether a copy no longer has the value that `bytes` encode. */
 export function hasChanged(value: object, bytes: Uint8Array): boolean {
   try {
-    return !encodesSameValue(encodeWritten(value), bytes)
+    return !encodesSameValue(encodeBriefly(value), bytes)
   } catch {
     // Only a change can have made a decoded value impossible to encode.
     return true
@@ -32,7 +32,9 @@ export class OwnCopies {
 
   /** Returns the value of an entry, which is decoded on its first read. */
   read(name: string, bytes: Uint8Array): unknown {
-    const value = this.#reads?.get(bytes)?.value ?? decodeValue(bytes)
+    const known = this.#reads?.get(bytes)
+    if (known) return known.value
+    const value = decodeValue(bytes)
     if (typeof value === 'object' && value !== null)
       this.#reads = (this.#reads ?? new Map()).set(bytes, { value, name, bytes })
     return value
