@@ -85,6 +85,7 @@ const nightly = [
     { name: 'packages on every runtime', run: 'node tests/install/main.mjs --full' },
     inFull(releasedData),
     simulate('routine operation beside the release', 'routine --released --seeds 24'),
+    simulate('further costs beside the release', 'routine --compare --from 3 --seeds 22'),
     simulate('longer simulations', 'sample --nightly'),
     { name: 'Node.js for Windows under Wine', run: 'node tests/install/platforms/wine.mjs', shown: 40 },
     { name: 'release to a local registry', run: 'node tests/install/release.mjs --manual', shown: 40 },
