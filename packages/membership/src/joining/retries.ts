@@ -156,9 +156,10 @@ export class Retries {
     if ((this.#pushPulls.hasMerged && table.liveCount > 1) || ping.node !== self.name) return
     const sender = replyAddress(this.#context, ping, from)
     if (sender === undefined || !this.#isEnabled || this.#pushPulls.isInFlight) return
-    // A member still probes while it announces its leave. Joining it would copy the store in both directions.
-    const peer = table.findEndpoint(sender)
-    if (peer !== NO_PEER && table.status(peer) === 'left' && table.name(peer) === ping.sourceNode) return
+    // A member still probes while it announces its leave, and its successor has joined by itself. A join would only
+    // copy the store in both directions.
+    const peer = table.find(ping.sourceNode ?? '')
+    if (peer !== NO_PEER && table.status(peer) === 'left') return
     if (!policy.catchUp || now < this.#mayJoinSenderAt) return
     this.#mayJoinSenderAt = now + JOIN_SENDER_EVERY_MS
     this.#attempt(sender)
