@@ -9,7 +9,7 @@ import { type LeaveFacts, reportLeave } from './leave-outcome.ts'
 
 /** How long a leave that would otherwise reject waits until the members whose ports refuse are declared dead. */
 const VERDICT_TIMEOUT_MS = 10_000
-const POLL_MS = 50
+const POLL_MS = 10
 
 /** @internal Kept out of the declarations, because this package does not depend on membership. */
 export class StoreLeave {
