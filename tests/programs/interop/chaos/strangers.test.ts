@@ -110,7 +110,7 @@ it.concurrent('a cluster of the release upgrades one member at a time, without a
   await using _processes = {
     [Symbol.asyncDispose]: async () => void (await Promise.all(all.map((node) => node[Symbol.asyncDispose]()))),
   }
-  for (const port of ports) all.push(await start(network, port, { join }, RELEASE))
+  for (const port of ports) all.push(await start(network, port, { join, ...trustedNetwork }, RELEASE))
   const running = [...all]
   const written: string[] = []
   const write = async (node: NodeProcess): Promise<void> => {
