@@ -55,6 +55,8 @@ export class MessagingCore {
   readonly drain: Drain
   /** Whether this member owns the key of a ring's request. A node sets it; without rings, every request is handled. */
   ownsKey: (key: RingTarget) => boolean = () => true
+  /** @internal See `HandlersHost.handling`. */
+  handling: (key: RingTarget, handler: Promise<unknown> | undefined) => void = () => {}
   /** @internal Called when a message's call resolves without an acknowledgement. A node sets it. */
   onReleased: (member: string) => void = () => {}
   readonly #host: MessagingHost
@@ -127,6 +129,7 @@ export class MessagingCore {
       finished: () => this.#receiver.resume(),
       refusesRequests: () => this.drain.refusesRequests,
       ownsKey: (key) => callbacks.guard(() => this.ownsKey(key)) === true,
+      handling: (key, handler) => this.handling(key, handler),
     })
     this.#handlers = handlers
     const shared = { name, system, counters, driver, handlers, localTurns: this.#localTurns }

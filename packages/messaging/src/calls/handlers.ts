@@ -142,6 +142,8 @@ export interface HandlersHost<Source> {
   /** Whether the member is leaving and rejects further requests from other members. */
   refusesRequests(): boolean
   ownsKey(key: RingTarget): boolean
+  /** Called when a handler has started for a key or an instance, with its promise unless it has finished too. */
+  handling(key: RingTarget, handler: Promise<unknown> | undefined): void
   readonly counters: Pick<Counters, 'drop' | 'handled'>
   readonly clock: BatchClock
 }
@@ -291,9 +293,16 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
     clock.invalidate()
     try {
       const answer = detached(registered.handler, body, context)
-      if (!isThenable(answer)) return this.#checked(call, answer)
+      const { ringTarget } = context
+      if (!isThenable(answer)) {
+        if (ringTarget) this.#host.handling(ringTarget, undefined)
+        return this.#checked(call, answer)
+      }
       clock.invalidate()
-      return this.awaitHearsayHandler(call, registered, answer, CALL_BYTES + body.bytes.length + context.headersBytes)
+      const sizeBytes = CALL_BYTES + body.bytes.length + context.headersBytes
+      const outcome = this.awaitHearsayHandler(call, registered, answer, sizeBytes)
+      if (ringTarget) this.#host.handling(ringTarget, outcome)
+      return outcome
     } catch (error) {
       return this.#threw(call, error)
     }

@@ -258,8 +258,9 @@ export class Messaging implements MessagingMethods {
   }
 
   /** @internal Called by `MemberRings`. */
-  connectRings(ownsKey: OwnsTarget): RequestOwner {
+  connectRings(ownsKey: OwnsTarget, handling?: MessagingCore['handling']): RequestOwner {
     this.#core.ownsKey = ownsKey
+    if (handling) this.#core.handling = handling
     return ringRequests(this.#memberlist, (member, name, body, options, key) =>
       this.call(member, name, body, options, undefined, key),
     )

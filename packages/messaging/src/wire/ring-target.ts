@@ -7,12 +7,15 @@ export interface RingInstance {
   /** The 32-bit hash of the ring's name. */
   readonly ring: number
   readonly instance: string
+  /** What the caller assumes of the instance. Only the ring reads it. */
+  readonly terms?: string | undefined
 }
 
 /** The key or the instance to which a ring has addressed a request. */
 export type RingTarget = RingKey | RingInstance
 
 const HEADER = 'hearsay-instance'
+const TERMS_HEADER = 'hearsay-terms'
 
 /**
  * Adds the header `RING/CALLER/INSTANCE`. The caller's name keeps it from applying to a further request, if a handler
@@ -21,11 +24,11 @@ const HEADER = 'hearsay-instance'
 export const withInstance = (
   headers: MessageHeaders,
   from: string,
-  { ring, instance }: RingInstance,
+  { ring, instance, terms }: RingInstance,
 ): MessageHeaders =>
   // Other values are left for the request to reject.
   Object.prototype.toString.call(headers) === '[object Object]'
-    ? { ...headers, [HEADER]: `${ring}/${from}/${instance}` }
+    ? { ...headers, [HEADER]: `${ring}/${from}/${instance}`, ...(terms !== undefined && { [TERMS_HEADER]: terms }) }
     : headers
 
 /** Separates the instance from the application's headers. Returns `undefined` if the caller has named none. */
@@ -38,6 +41,6 @@ export function splitInstance(
   const ring = Number.parseInt(value, 10)
   const prefix = `${ring}/${from}/`
   if (!value.startsWith(prefix)) return undefined
-  const { [HEADER]: _, ...others } = received
-  return { target: { ring, instance: value.slice(prefix.length) }, headers: Object.setPrototypeOf(others, null) }
+  const { [HEADER]: _, [TERMS_HEADER]: terms, ...others } = received
+  return { target: { ring, instance: value.slice(prefix.length), terms }, headers: Object.setPrototypeOf(others, null) }
 }
