@@ -1337,6 +1337,9 @@ importers:
       '@hearsay/node':
         specifier: workspace:^
         version: link:../../../apps/node
+      '@hearsay/persistence':
+        specifier: workspace:^
+        version: link:../../../packages/persistence
       '@hearsay/ring':
         specifier: workspace:^
         version: link:../../../packages/ring

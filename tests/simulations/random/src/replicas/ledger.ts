@@ -1,0 +1,187 @@
+/** The record, outside the product, of every write and of what a read may lack. */
+import type { World } from '@hearsay/simulator'
+import { Journal } from '../harness/journal.ts'
+import { timeText } from '../harness/trace.ts'
+import { QUORUM } from './case.ts'
+import type { Volume } from './volume.ts'
+
+export type Invariant =
+  | 'quorum-read'
+  | 'all-read'
+  | 'shard-read'
+  | 'no-failed-call'
+  | 'no-failed-move'
+  | 'at-most-once'
+  | 'placement'
+  | 'no-hang'
+  | 'no-warning'
+
+/** How many violations of one invariant the trace shows. */
+const MAX_TRACED = 4
+/** How long after its start a write may still be on its way to its last replica. */
+const SPREAD_MS = 3000
+
+export interface Write {
+  readonly id: number
+  readonly key: string
+  readonly startedAtMs: number
+  /** The value of {@link Ledger.era} when it began. */
+  readonly era: number | undefined
+  readonly history: { readonly atMs: number; readonly what: string }[]
+  isAcknowledged: boolean
+  /** Whether no replica had a reason to miss it. */
+  isComplete: boolean
+  /** `lost`: all its copies were destroyed. `weakened`: fewer than a quorum are left, and nothing can restore them. */
+  excuse: 'lost' | 'weakened' | undefined
+}
+
+/** A condition that may hold for several reasons at once. */
+export class Period {
+  #count = 0
+  #endedAtMs = Number.NEGATIVE_INFINITY
+  readonly #world: World
+
+  constructor(world: World) {
+    this.#world = world
+  }
+
+  get isOn(): boolean {
+    return this.#count > 0
+  }
+
+  heldSince(atMs: number): boolean {
+    return this.isOn || this.#endedAtMs >= atMs
+  }
+
+  async during<Result>(task: () => Promise<Result>): Promise<Result> {
+    this.#count++
+    try {
+      return await task()
+    } finally {
+      this.#count--
+      this.#endedAtMs = this.#world.now
+    }
+  }
+}
+
+export class Ledger extends Journal<Invariant> {
+  readonly writes: Write[] = []
+  /** The volumes of the ring's instances, whether they run or not. */
+  readonly volumes = new Set<Volume>()
+  /** While a step leaves no quorum, or a fault lasts, calls may fail. */
+  readonly outage: Period
+  /** While a fault lasts, moves may fail too, and members may warn. */
+  readonly fault: Period
+  /** Numbers the periods in which every key keeps its replicas. It is undefined between them. */
+  era: number | undefined
+  readonly #absence: Period
+  readonly #givenUp = new Set<Volume>()
+  readonly #violationCounts = new Map<string, number>()
+  #eraCount = 0
+
+  constructor(world: World) {
+    super(world)
+    this.outage = new Period(world)
+    this.fault = new Period(world)
+    this.#absence = new Period(world)
+  }
+
+  override violate(checker: Invariant | 'no-exception', what: string): void {
+    const count = this.#violationCounts.get(checker) ?? 0
+    this.#violationCounts.set(checker, count + 1)
+    if (count < MAX_TRACED) super.violate(checker, what)
+  }
+
+  beginEra(): void {
+    this.era ??= ++this.#eraCount
+  }
+
+  endEra(): void {
+    this.era = undefined
+  }
+
+  /** Runs a task during which a replica may miss writes. */
+  withAbsence<Result>(task: () => Promise<Result>): Promise<Result> {
+    for (const write of this.writes) if (write.startedAtMs > this.now - SPREAD_MS) write.isComplete = false
+    return this.#absence.during(task)
+  }
+
+  begin(key: string): Write {
+    const write: Write = {
+      id: this.writes.length,
+      key,
+      startedAtMs: this.now,
+      era: this.era,
+      history: [],
+      isAcknowledged: false,
+      isComplete: !this.#absence.heldSince(this.now - SPREAD_MS),
+      excuse: undefined,
+    }
+    this.writes.push(write)
+    return write
+  }
+
+  note(id: number, what: string): void {
+    this.writes[id]!.history.push({ atMs: this.now, what })
+  }
+
+  acknowledge(write: Write): void {
+    write.isAcknowledged = true
+    this.note(write.id, 'acknowledged')
+    this.count('acknowledged writes')
+  }
+
+  /** Called when a handler stores a write, which may be after the loss of its first copy. */
+  stored(id: number, volume: Volume): void {
+    const write = this.writes[id]!
+    if (write.excuse === 'lost') write.excuse = undefined
+    if (this.#givenUp.has(volume)) write.excuse = 'weakened'
+    this.note(id, `stored on ${volume.name}`)
+  }
+
+  mount(volume: Volume): void {
+    this.volumes.add(volume)
+    this.#givenUp.delete(volume)
+  }
+
+  /** Without `handover`, the copies of an instance count as destroyed once it begins to leave the ring for good. */
+  giveUp(volume: Volume): void {
+    this.#givenUp.add(volume)
+    this.destroy(volume, false)
+  }
+
+  /**
+   * Records that a volume is gone, or is replaced by an old copy. If the ring can notice that and restore the copies,
+   * only the writes that have no other copy are excused.
+   */
+  destroy(volume: Volume, isRestorable: boolean, oldCopy?: Volume): void {
+    this.volumes.delete(volume)
+    for (const write of this.writes) {
+      const { id, key } = write
+      if (!volume.has(key, id) || (!isRestorable && oldCopy?.has(key, id))) continue
+      this.note(id, `destroyed with ${volume.name}`)
+      const left = [...this.volumes].filter((other) => other.has(key, id)).length
+      if (isRestorable && left === 0) write.excuse ??= 'lost'
+      if (!isRestorable) write.isComplete = false
+      if (!isRestorable && left < QUORUM) write.excuse = 'weakened'
+    }
+  }
+
+  /** The writes that a read must have if it begins now. */
+  due(): Write[] {
+    return this.writes.filter(({ isAcknowledged, excuse }) => isAcknowledged && excuse === undefined)
+  }
+
+  checkRead(invariant: Invariant, what: string, due: readonly Write[], responses: readonly number[][]): void {
+    const found = new Set(responses.flat())
+    const missing = due.filter(({ id, excuse }) => !found.has(id) && excuse === undefined)
+    this.count(`checks of ${invariant}`)
+    if (missing.length > 0)
+      this.violate(invariant, `${what} lacks ${missing.length} of ${due.length} writes, such as ${story(missing[0]!)}`)
+  }
+}
+
+export function story({ id, key, startedAtMs, history }: Write): string {
+  const events = history.map(({ atMs, what }) => `${what} at ${timeText(atMs)}`)
+  return `write ${id} of ${key} (${[`sent at ${timeText(startedAtMs)}`, ...events].join(', ')})`
+}

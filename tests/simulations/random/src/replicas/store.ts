@@ -1,0 +1,122 @@
+/** The program under test: the handlers and hooks of a replicated store, which take time. */
+import { defineRequest, defineRing } from '@hearsay/node'
+import type { HostProcess } from '@hearsay/simulator'
+import { REPLICATION_FACTOR, type ReplicasCase } from './case.ts'
+import type { Member } from './member.ts'
+import type { Scene } from './scene.ts'
+import type { Volume } from './volume.ts'
+
+export interface Item {
+  readonly key: string
+  readonly id: number
+}
+
+interface Ranges {
+  includes(key: string): boolean
+}
+
+export const put = defineRequest<Item[]>('put')
+/** Responds with the ids of a key's writes, or without a key with those of all writes. */
+export const get = defineRequest<{ readonly readId: number; readonly key?: string }, number[]>('get')
+
+export const ringOf = ({ hasZones }: ReplicasCase) =>
+  defineRing('store', { replicationFactor: REPLICATION_FACTOR, zoneAwareness: hasZones })
+
+export class Store {
+  /** While this is set, the data is not yet in memory, and a read finds nothing. */
+  isLoading = false
+  readonly #scene: Scene
+  readonly #process: HostProcess
+  readonly #volume: Volume
+  readonly #handled = new Set<string>()
+
+  constructor(scene: Scene, process: HostProcess, volume: Volume) {
+    this.#scene = scene
+    this.#process = process
+    this.#volume = volume
+  }
+
+  serve(member: Member): void {
+    const [scene, volume] = [this.#scene, this.#volume]
+    member.rpc(put).handle(async (items) => {
+      for (const { id } of items) this.#runOnce(`write ${id}`)
+      await this.#work(scene.case.maxHandlerMs)
+      for (const { key, id } of items) {
+        volume.add(key, id)
+        scene.ledger.stored(id, volume)
+      }
+    })
+    member.rpc(get).handle(async ({ readId, key }) => {
+      this.#runOnce(`read ${readId}`)
+      await this.#work(scene.case.maxHandlerMs)
+      const sets = key === undefined ? [...volume.data.values()] : [volume.data.get(key) ?? []]
+      const ids = this.isLoading ? [] : sets.flatMap((set) => [...set])
+      scene.detail(() => `${volume.name} answers read ${readId} with ${ids.length} writes`)
+      await this.#work(scene.case.maxHandlerMs)
+      return ids
+    })
+  }
+
+  get handover() {
+    return {
+      read: (ranges: Ranges) => this.#read(ranges),
+      write: (items: Item[]) => this.#write(items),
+      drop: (ranges: Ranges) => this.#drop(ranges),
+    }
+  }
+
+  async *#read(ranges: Ranges): AsyncGenerator<Item> {
+    const { data } = this.#volume
+    const { maxHookMs } = this.#scene.case
+    this.#onHook('read', () => this.#keysIn(ranges))
+    // Like a cursor of a database, it does not see what is stored after it has begun.
+    const found = this.#keysIn(ranges).map((key) => [...data.get(key)!].map((id) => ({ key, id })))
+    for (const items of found) {
+      await this.#work(maxHookMs / 4)
+      yield* items
+    }
+  }
+
+  async #write(items: readonly Item[]): Promise<void> {
+    const volume = this.#volume
+    this.#onHook('write', () => [...new Set(items.map(({ key }) => key))])
+    await this.#work(this.#scene.case.maxHookMs)
+    for (const { key, id } of items) {
+      if (!volume.has(key, id)) this.#scene.ledger.note(id, `copied to ${volume.name}`)
+      volume.add(key, id)
+    }
+  }
+
+  async #drop(ranges: Ranges): Promise<void> {
+    const { data, name } = this.#volume
+    this.#onHook('drop', () => this.#keysIn(ranges))
+    await this.#work(this.#scene.case.maxHookMs)
+    for (const key of this.#keysIn(ranges)) {
+      for (const id of data.get(key)!) this.#scene.ledger.note(id, `dropped from ${name}`)
+      data.delete(key)
+    }
+  }
+
+  #keysIn(ranges: Ranges): string[] {
+    return [...this.#volume.data.keys()].filter((key) => ranges.includes(key))
+  }
+
+  #onHook(hook: string, keys: () => string[]): void {
+    this.#scene.ledger.count(`hook ${hook}`)
+    this.#scene.detail(() => `${this.#volume.name}: hook ${hook} of ${keys().join(' ') || 'no stored key'}`)
+    this.#scene.stir(1)
+  }
+
+  #runOnce(request: string): void {
+    const what = (): string => `one process on ${this.#volume.name} runs ${request} twice`
+    this.#scene.ledger.require(!this.#handled.has(request), 'at-most-once', what)
+    this.#handled.add(request)
+  }
+
+  /** Takes no time in half of the cases. It never ends if the process crashes. */
+  #work(maxMs: number): Promise<void> | undefined {
+    const scene = this.#scene
+    if (maxMs === 0 || scene.chance(0.5)) return undefined
+    return new Promise((resolve) => this.#process.options.system.arm(maxMs * scene.random() ** 2, resolve))
+  }
+}
