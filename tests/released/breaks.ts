@@ -26,4 +26,6 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'backup-needs-the-store' },
   { changeset: 'flush-timeout-limits-the-handover' },
   { changeset: 'deletions-are-writes' },
+  { changeset: 'replica-calls-need-equal-settings' },
+  { changeset: 'quorums-need-own-replicas' },
 ]

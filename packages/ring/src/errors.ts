@@ -63,6 +63,16 @@ export type RingErrorCode =
    * deploy. Fix: share one `defineRing()` between all programs, and join with `keepOnLeave: true`.
    */
   | 'INSTANCE_NOT_KEPT'
+  /**
+   * A request to replicas was not sent, because a running instance has another `replicationFactor` or `zoneAwareness`.
+   * Fix: share one `defineRing()` between all programs. To change these settings, move the data to a second ring.
+   */
+  | 'SETTINGS_DIFFER'
+  /**
+   * A request was not sent to a replica, which has yet to answer 32 MiB of requests whose calls have settled. It counts
+   * as a failed replica. Fix: find out why its handler is slow, or write less.
+   */
+  | 'REPLICA_SLOW'
   /** The ring was closed. Fix: no action is needed. */
   | 'CLOSED'
   /** One or more options are invalid. Fix: correct the options named in the message. */

@@ -96,10 +96,9 @@ it('refuses requests to replicas that have joined without a definition and witho
 })
 
 it('refuses all() if an instance of a zone-aware ring has no zone, but still writes', async () => {
-  const { members, hosts, ring, rpc, calls, failure } = await start([['a1'], ['b1'], ['c1'], []])
-  const zoneless = defineRing('ingesters', { replicationFactor: 3, zoneAwareness: false })
-  await members.finish(hosts[3]!.rings.get(zoneless, { instanceId: 'stray' }).join({ keepOnLeave: true }))
-  await members.wait(2000)
+  const { members, caller, ring, rpc, calls, failure } = await start()
+  const stray = I(Math.floor(caller.system.wallNow() / 1000), 'ACTIVE', [7], { addr: 'go.internal:9095' })
+  await members.finish(caller.store.update('ingesters', ringDesc, (ring) => ring.with([['stray', stray]])))
   for (const each of [rpc, ring.shard('tenant', 4).rpc(push)])
     expect(await failure(each.all([]))).toMatchObject({
       code: 'OPTION_INVALID',

@@ -64,6 +64,10 @@ export class CapturedBody {
   constructor(value: unknown) {
     this.encoded = encodePooledBody(isBytes(value) ? Uint8Array.from(value) : value)
   }
+
+  get sizeBytes(): number {
+    return this.encoded.bytes.length
+  }
 }
 
 /** Decodes a body produced by {@link encodeBody}. Bytes are not copied. Throws ANSWER_INVALID for a malformed body. */

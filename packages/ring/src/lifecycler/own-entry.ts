@@ -10,9 +10,10 @@ import {
   stateNumber,
   tokenList,
 } from '../instances/instance-desc.ts'
-import { withKept } from '../instances/marks.ts'
+import { isNew, withKept, withNew } from '../instances/marks.ts'
 import { isPlausible, nextSecond } from '../instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
+import { holdsData } from '../instances/stated-settings.ts'
 import { winsTokenConflict } from '../lookup/topology.ts'
 import type { RingInstanceOptions } from '../options/ring-options.ts'
 import { TokenSet } from '../tokens/token-set.ts'
@@ -113,8 +114,8 @@ export class OwnEntry {
   /** Returns the ring with the entry registered as `register` specifies. `attempt` counts from 1. */
   registered(ring: RingDesc, register: LifecyclerDelegate['register'], attempt: number, wallNow: UnixMs): RingDesc {
     const known = liveEntry(ring, this.#options.instance.id)
-    const isNew = known === undefined && this.#last === undefined
-    const found = isNew ? undefined : { state: known?.state ?? this.state, tokens: this.#held(ring) }
+    const isFirst = known === undefined && this.#last === undefined
+    const found = isFirst ? undefined : { state: known?.state ?? this.state, tokens: this.#held(ring) }
     const { tokenCount } = this.#options
     const place = register({ ring, found, fillUp: (tokens) => this.#filledUp(ring, tokens, tokenCount) })
     // A store without `entry` may hide a tombstone with a future timestamp. The timestamp offset doubles per attempt to
@@ -185,6 +186,9 @@ export class OwnEntry {
         : nextSecond(existing.timestamp, wallNow)
     const isNewFlag = this.#readOnly !== undefined && this.#readOnly !== (before?.readOnly ?? false)
     const isRegistered = known !== undefined && isPlausible(known.registeredTimestamp, wallNow)
+    const stated = withKept(versions, this.isKept, place.state === InstanceState.LEAVING)
+    const wasNew = before ? isNew(before.versions) : holdsData({ versions: stated, state: place.state })
+    const staysNew = wasNew && place.state !== InstanceState.ACTIVE
     const entry = new InstanceDesc({
       ...before?.fields(),
       ...(isNewFlag ? { readOnly: this.#readOnly!, readOnlyUpdatedTimestamp: now } : {}),
@@ -192,9 +196,10 @@ export class OwnEntry {
       addr: address,
       timestamp,
       zone,
-      registeredTimestamp: isRegistered ? known.registeredTimestamp : now,
+      // Other instances have served a new one's keys until it becomes ACTIVE.
+      registeredTimestamp: isRegistered && staysNew === wasNew ? known.registeredTimestamp : now,
       id,
-      versions: withKept(versions, this.isKept, place.state === InstanceState.LEAVING),
+      versions: staysNew ? withNew(stated) : stated,
     })
     // Each heartbeat adds at least a second, so sub-second heartbeats are skipped to keep the timestamp from outrunning
     // the clock.

@@ -16,10 +16,11 @@ import {
 } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { type InstanceDesc, InstanceState, stateNumber } from '../instances/instance-desc.ts'
-import { type MemberMarks, withKept, withMark } from '../instances/marks.ts'
+import { isNew, type MemberMarks, withKept, withMark } from '../instances/marks.ts'
 import { isPlausible, ringDesc } from '../instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
 import { asksForReplicas, withSettings } from '../instances/stated-settings.ts'
+import { operations, servesIn } from '../lookup/operations.ts'
 import {
   DEFAULT_TOKENS,
   heartbeatPeriodOf,
@@ -72,6 +73,10 @@ export class Registration {
   readonly joined: Promise<void>
   /** The shutdown hooks that ran during the leave. */
   readonly shutdown: ShutdownStep[] = []
+  /**
+   * Whether the instance's state serves reads. A leave does not change it, since it may interrupt the loading of data.
+   */
+  servesReads: boolean
   readonly #options: RingOptions
   readonly #join: JoinOptions
   readonly #onWritten: () => void
@@ -108,6 +113,7 @@ export class Registration {
     this.#onWritten = onWritten
     this.#options = options
     this.#join = join
+    this.servesReads = (join.state ?? 'ACTIVE') === 'ACTIVE'
     this.#logger = ringLoggerOf(options)
     this.#warnings = new ThrottledLogger(options.system ?? nodeSystem, this.#logger)
     this.#tokenSaver =
@@ -303,6 +309,8 @@ export class Registration {
       case 'written':
         this.#heartbeats++
         this.#entry = effect.entry
+        if (effect.entry.state !== InstanceState.LEAVING)
+          this.servesReads = servesIn(operations.read, effect.entry.state) && !isNew(effect.entry.versions)
         if (!this.#predecessors?.mayInheritSavedTokens) this.#tokenSaver?.save(effect.entry.tokens)
         this.#requests.entryWritten(effect.entry)
         this.#forgetter.heartbeatWritten()

@@ -37,7 +37,7 @@ export class InstanceView {
   readonly isHeartbeatHealthy: boolean
   /** Whether the instance's process is known to be dead. Always false in a view that does not follow membership. */
   readonly isDead: boolean
-  /** Whether the instance accepts no new data. */
+  /** Whether shuffle shards give the instance no new data. */
   readonly isReadOnly: boolean
   /** When the read-only flag last changed in Unix milliseconds, or 0 if it never has. */
   readonly readOnlyUpdatedAtMs: number

@@ -190,6 +190,16 @@ export class ReplicaLookup {
     return set
   }
 
+  /** See `RingView.candidates`. */
+  candidates(token: number, operation: Operation): InstanceView[] {
+    const search = this.#ringSearch()
+    if (search === undefined) return []
+    const { replicationFactor } = this.#rules
+    const { plan } =
+      knownPlan(this.#plans, operation, replicationFactor) ?? this.#plan(search, operation, replicationFactor)
+    return this.#viewsOf(search.found, search.find(search.start(token), plan))
+  }
+
   /** See `RingView.preferred`. */
   preferred(token: number, replicationFactor: number): readonly InstanceView[] {
     const search = this.#ringSearch()

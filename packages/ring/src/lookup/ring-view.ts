@@ -140,6 +140,11 @@ export class RingView {
     return this.#lookup.replicas(token, operation, options?.replicationFactor ?? 0)
   }
 
+  /** @internal Returns the instances among which {@link get} finds a key's replicas, however few are available. */
+  candidates(key: RingKey, operation: Operation): readonly InstanceView[] {
+    return this.#lookup.candidates(tokenOf(key), operation)
+  }
+
   /**
    * Returns a key's preference list: ACTIVE instances with a recent heartbeat, in ring order from the key, and in
    * distinct zones if the ring is zone-aware. Matches {@link get} when all instances are healthy. The list may be
@@ -190,15 +195,27 @@ export class RingView {
    * instances. Recently used shards are cached until instances or tokens change.
    */
   shard(identifier: string, size: number, { since }: ShardOptions<number> = {}): RingView {
+    return this.#shard(identifier, size, since, false)
+  }
+
+  /** @internal Returns a {@link shard} plus the read-only instances that would otherwise be in it. */
+  shardWithReadOnly(identifier: string, size: number, { since }: ShardOptions<number>): RingView {
+    const { writable, instances } = this.counts()
+    return this.#shard(identifier, size, since, writable < instances)
+  }
+
+  #shard(identifier: string, size: number, since: number | undefined, hasReadOnly: boolean): RingView {
     const sinceS = since === undefined ? undefined : Math.floor(since / 1000)
-    const window = sinceS === undefined ? -1 : this.#topology.changesSince(sinceS)
+    const changes = sinceS === undefined ? -1 : this.#topology.changesSince(sinceS)
+    // Numbers below -1 keep the two kinds of shard apart in the caches.
+    const window = hasReadOnly ? -3 - changes : changes
     this.#shards ??= new ShardCache((shard) => shardBytes(shard.#topology))
     return this.#shards.get(identifier, size, window, () => {
       assertShardArguments(identifier, size, since)
       const isZoneAware = this.#rules.zoneAwareness
       const shards = this.#topology.cached(isZoneAware ? zoneAwareShards : zonelessShards)
       const topology = shards.get(identifier, size, window, () => {
-        const positions = drawShard(this.#topology, { identifier, size, isZoneAware, sinceS })
+        const positions = drawShard(this.#topology, { identifier, size, isZoneAware, sinceS, hasReadOnly })
         return positions && this.#topology.part(positions)
       })
       return topology === undefined ? this : this.part(topology)

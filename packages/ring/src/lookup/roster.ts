@@ -18,6 +18,7 @@ interface Routing {
   readonly hasHeartbeat: readonly boolean[]
   /** Lookup plans for the whole ring and for its subrings. */
   readonly plans: WeakMap<Topology, SharedPlan[]>
+  isAllActive?: boolean
 }
 
 /** Base-2 logarithm of the number of instance views per copy-on-write page. A heartbeat copies only one page. */
@@ -87,6 +88,13 @@ export class Roster {
   /** The time until which no heartbeat times out, or `Infinity` if none ever will. */
   get validUntil(): number {
     return this.#moment.expiry.at
+  }
+
+  /** Whether every instance of the whole ring is ACTIVE. */
+  get isAllActive(): boolean {
+    const { routing } = this.#moment
+    routing.isAllActive ??= routing.states.every((state) => state === InstanceState.ACTIVE)
+    return routing.isAllActive
   }
 
   at(position: number): InstanceView {

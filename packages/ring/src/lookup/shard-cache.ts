@@ -88,6 +88,11 @@ export class RecentMap<Key, Value> {
     return value
   }
 
+  /** Returns a value if it is cached, without counting that as a use. */
+  find(key: Key): Value | undefined {
+    return this.#recent.get(key) ?? this.#former.get(key)
+  }
+
   /** Accounts for the growth of the value that {@link get} has just returned. */
   addWeight(weight: number): void {
     this.#recentWeight += weight

@@ -16,6 +16,8 @@ interface ShardRequest {
   readonly isZoneAware: boolean
   /** Start of the lookback window in Unix seconds, or `undefined` for current instances only. */
   readonly sinceS: number | undefined
+  /** Whether to include read-only instances, however long ago they were writable. They do not count toward the size. */
+  readonly hasReadOnly?: boolean
 }
 
 /**
@@ -25,9 +27,9 @@ interface ShardRequest {
  * instances they displaced are included too.
  */
 export function drawShard(topology: Topology, request: ShardRequest): readonly number[] | undefined {
-  const { size, sinceS, isZoneAware } = request
+  const { size, sinceS, isZoneAware, hasReadOnly = false } = request
   if (size > 0 && sinceS !== undefined && isYoungerThan(topology, sinceS)) return undefined
-  const shard = new ShardDraw(topology, sinceS)
+  const shard = new ShardDraw(topology, sinceS ?? (hasReadOnly ? Number.POSITIVE_INFINITY : undefined), hasReadOnly)
   if (size <= 0) shard.takeAll()
   else if (!isZoneAware) shard.draw(new GoRandom(shardSeed(request.identifier)), size)
   else
@@ -51,11 +53,13 @@ class ShardDraw {
   readonly positions: number[] = []
   readonly #topology: Topology
   readonly #sinceS: number | undefined
+  readonly #hasReadOnly: boolean
   /** Per instance, 1 if it is in the shard. */
   readonly #isTaken: Uint8Array
 
-  constructor(topology: Topology, sinceS: number | undefined) {
+  constructor(topology: Topology, sinceS: number | undefined, hasReadOnly: boolean) {
     this.#topology = topology
+    this.#hasReadOnly = hasReadOnly
     this.#sinceS = sinceS
     this.#isTaken = new Uint8Array(topology.names.length)
   }
@@ -107,7 +111,7 @@ class ShardDraw {
    * lookback window.
    */
   #isAllowed(position: number): boolean {
-    if (this.#topology.isReadOnly[position] === 0) return true
+    if (this.#hasReadOnly || this.#topology.isReadOnly[position] === 0) return true
     if (this.#sinceS === undefined) return false
     const changedAt = this.#topology.readOnlyChangedAtS[position]!
     return changedAt === 0 || changedAt >= this.#sinceS

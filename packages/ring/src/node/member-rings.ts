@@ -198,12 +198,12 @@ export class MemberRings {
       const request = this.#requestOwner
       const ask: AskInstance | undefined =
         request &&
-        ((instance, name, body, time, token) => {
+        ((instance, name, body, time, token, terms) => {
           if (token !== undefined)
             return request(this.#deaths.memberOf(instance), name, body, time, this.#ownedKeys.requestKey(ring, token))
           const member = this.#deaths.hearsayMemberOf(instance)
           if (member === undefined) return Promise.reject(unreachable(instance))
-          return request(member, name, body, time, this.#ownedKeys.instanceKey(ring, instance))
+          return request(member, name, body, time, this.#ownedKeys.instanceKey(ring, instance, terms))
         })
       const full = { ...this.#withDefaults(key, options), ask, captureBody: this.#captureBody }
       const handles = { hasDefaultId: omitsId(options), omitted: omittedIn(options), slots: this.#rings.slotsOf(key) }

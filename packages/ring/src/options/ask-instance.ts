@@ -5,6 +5,9 @@ import type { InstanceView } from '../lookup/instance-view.ts'
 
 export const DEFAULT_TIMEOUT_MS = 30_000
 
+/** The terms of a request that only an instance whose state serves reads may answer. */
+export const READ_TERMS = 'read'
+
 /** The timeout, abort signal and headers of a request. */
 export interface RequestTime {
   /** Aborts the request. */
@@ -28,6 +31,8 @@ export type AskInstance = (
   body: unknown,
   time: RequestTime,
   token?: number,
+  /** @internal What the caller assumes of a replica, which refuses the request otherwise. */
+  terms?: string,
 ) => Promise<unknown>
 
 /** The transport of a ring without the `ask` option. */

@@ -4,6 +4,7 @@ import {
   callable,
   codeOf,
   droppableIf,
+  flag,
   messageOf,
   must,
   pause,
@@ -21,10 +22,13 @@ import type { InstanceView } from '../lookup/instance-view.ts'
 import { type Operation, type OperationName, operationOf, operations } from '../lookup/operations.ts'
 import type { ReplicationSet } from '../lookup/replicas.ts'
 import type { RingKey, RingView } from '../lookup/ring-view.ts'
-import { type AskInstance, DEFAULT_TIMEOUT_MS, isMistake } from '../options/ask-instance.ts'
+import { type AskInstance, DEFAULT_TIMEOUT_MS, isMistake, READ_TERMS } from '../options/ask-instance.ts'
 import { sendBatch } from './batch.ts'
+import { futureReplicas, replicasOf } from './call-replicas.ts'
 import { doUntilQuorum } from './quorum.ts'
-import { assertZonesAreComplete } from './replica-conditions.ts'
+import { assertInstancesStay, assertZonesAreComplete } from './replica-conditions.ts'
+import { MonitoredCall, type ReplicaMonitor } from './replica-monitor.ts'
+import type { SurveyedRing } from './ring-survey.ts'
 
 /** Options of a request to replicas. */
 export interface ReplicaRequestOptions {
@@ -48,6 +52,16 @@ export interface BatchRequestOptions<Item> extends ReplicaRequestOptions {
   readonly key: (item: Item) => RingKey
 }
 
+/** A response, and the instance that gave it. */
+export interface ReplicaResponse<Answer = unknown> {
+  /** The instance's id. */
+  readonly instance: string
+  readonly answer: Answer
+}
+
+type WithoutInstance = ReplicaRequestOptions & { readonly withInstance?: false | undefined }
+type CallOptions = ReplicaRequestOptions & { readonly withInstance?: boolean | undefined }
+
 /** The items of a request whose body is an array. */
 type ItemOf<Body> = unknown extends Body ? unknown : Body extends readonly (infer Item)[] ? Item : never
 
@@ -57,10 +71,16 @@ type ItemOf<Body> = unknown extends Body ? unknown : Body extends readonly (infe
  * few are available, in which case nothing is sent.
  */
 export interface ReplicaRpc<Definition extends RequestDefinition> {
+  /** With `withInstance: true`, each response names the instance that gave it. */
+  quorum(
+    key: RingKey,
+    body: RequestTypes<Definition>['bodyInput'],
+    options: ReplicaRequestOptions & { readonly withInstance: true },
+  ): Promise<ReplicaResponse<RequestTypes<Definition>['answer']>[]>
   /** Sends the request to every replica of a key, and resolves with the responses of the first quorum. */
   quorum(
     key: RingKey,
-    ...rest: RequestArguments<Definition, ReplicaRequestOptions>
+    ...rest: RequestArguments<Definition, WithoutInstance>
   ): Promise<RequestTypes<Definition>['answer'][]>
   /**
    * Sends each instance one request, whose body is the array of the items that it replicates, in their order. Resolves
@@ -70,17 +90,33 @@ export interface ReplicaRpc<Definition extends RequestDefinition> {
     items: readonly Item[],
     options: BatchRequestOptions<Item>,
   ): Promise<void>
+  /** With `withInstance: true`, each response names the instance that gave it. */
+  all(
+    body: RequestTypes<Definition>['bodyInput'],
+    options: ReplicaRequestOptions & { readonly withInstance: true },
+  ): Promise<ReplicaResponse<RequestTypes<Definition>['answer']>[]>
   /**
    * Sends the request to every instance, and resolves as soon as the responses include a quorum of every key. In a
    * zone-aware ring, these are the responses of a majority of whole zones.
    */
-  all(...rest: RequestArguments<Definition, ReplicaRequestOptions>): Promise<RequestTypes<Definition>['answer'][]>
+  all(...rest: RequestArguments<Definition, WithoutInstance>): Promise<RequestTypes<Definition>['answer'][]>
+  /**
+   * Sends the request to one instance of the ring, in any state unless `op` is `read`, and resolves with its response.
+   * Rejects with the request's own error, or with {@link RingError} INSTANCE_UNKNOWN.
+   */
+  instance(
+    id: string,
+    ...rest: RequestArguments<Definition, ReplicaRequestOptions>
+  ): Promise<RequestTypes<Definition>['answer']>
 }
 
 /** The ring or shard whose replicas are called. */
 export interface ReplicaSource {
-  /** Returns the current view, including dead instances: leaving them out would move keys to other replicas. */
-  view(): RingView
+  /** Returns the ring as it is now. Throws if its replicas must not be called. */
+  ring(): SurveyedRing
+  /** Returns the shard within a view of the ring, or the view itself. */
+  select(view: RingView, hasReadOnly: boolean): RingView
+  readonly monitor: ReplicaMonitor
   readonly ask: AskInstance
   readonly captureBody: ((body: unknown) => unknown) | undefined
   /** Whether an instance's entry may have arrived before the news of its member. */
@@ -90,9 +126,11 @@ export interface ReplicaSource {
 
 const OPTIONS = ['op', 'signal', 'timeoutMs', 'headers']
 const BATCH_OPTIONS = ['key', ...OPTIONS]
+const RESPONSE_OPTIONS = ['withInstance', ...OPTIONS]
 const NO_OPTIONS = {}
 const checks = {
   signal: abortSignal,
+  withInstance: flag,
   timeoutMs: must('a number of milliseconds', (value) => typeof value === 'number' && value >= 0),
 }
 
@@ -107,7 +145,7 @@ export function replicaRpc<Definition extends RequestDefinition>(
 ): ReplicaRpc<Definition> {
   const run = <Result>(
     call: string,
-    options: ReplicaRequestOptions,
+    options: CallOptions,
     known: readonly string[],
     defaultOp: OperationName,
     work: (fanOut: FanOut) => Promise<Result>,
@@ -121,16 +159,12 @@ export function replicaRpc<Definition extends RequestDefinition>(
       },
     )
   return {
-    quorum: (key, ...[body, options = NO_OPTIONS]) =>
-      run('quorum()', options, OPTIONS, 'write-no-extend', (fanOut) =>
-        fanOut.untilQuorum(fanOut.view.get(key, fanOut.operation), body),
-      ),
-    all: (...[body, options = NO_OPTIONS]) =>
-      run('all()', options, OPTIONS, 'read', (fanOut) => {
-        const replicas = fanOut.view.replicationSet(fanOut.operation)
-        if (replicas.maxUnavailableZones !== undefined) assertZonesAreComplete(fanOut.view)
-        return fanOut.untilQuorum(replicas, body)
-      }),
+    quorum: (key: RingKey, body?: unknown, options: CallOptions = NO_OPTIONS) =>
+      run('quorum()', options, RESPONSE_OPTIONS, 'write-no-extend', (fanOut) => fanOut.quorum(key, body)),
+    all: (body?: unknown, options: CallOptions = NO_OPTIONS) =>
+      run('all()', options, RESPONSE_OPTIONS, 'read', (fanOut) => fanOut.all(body)),
+    instance: (id, ...[body, options = NO_OPTIONS]) =>
+      run('instance()', options, OPTIONS, 'reporting', (fanOut) => fanOut.instance(id, body)),
     batch: (items, options = NO_OPTIONS as never) =>
       run('batch()', options, BATCH_OPTIONS, 'write-no-extend', (fanOut) => {
         if (!Array.isArray(items)) throw invalidCall('batch()', `takes an array of items, not ${shown(items)}`)
@@ -140,28 +174,27 @@ export function replicaRpc<Definition extends RequestDefinition>(
           Array.from(items, (item) => options.key(item)),
         )
       }),
-  }
+  } as ReplicaRpc<Definition>
 }
 
 /** The requests of one call. */
 class FanOut {
-  readonly view: RingView
   readonly operation: Operation
+  readonly #ring: SurveyedRing
+  /** The ring or shard in which the call needs a quorum. A call to one instance has none. */
+  #view: RingView | undefined
+  readonly #monitored: MonitoredCall
   readonly #source: ReplicaSource
   readonly #definition: RequestDefinition
-  readonly #options: ReplicaRequestOptions
+  readonly #options: CallOptions
   /** Cancels the requests. The caller's signal is not passed on, because it must not cancel a write that succeeded. */
   readonly #requests = new AbortController()
   readonly #failures: ReplicaFailure[] = []
   #isSettled = false
 
-  constructor(
-    source: ReplicaSource,
-    definition: RequestDefinition,
-    operation: Operation,
-    options: ReplicaRequestOptions,
-  ) {
-    this.view = source.view()
+  constructor(source: ReplicaSource, definition: RequestDefinition, operation: Operation, options: CallOptions) {
+    this.#ring = source.ring()
+    this.#monitored = new MonitoredCall(source.monitor, definition.name)
     this.operation = operation
     this.#source = source
     this.#definition = definition
@@ -173,8 +206,11 @@ class FanOut {
     signal?.throwIfAborted()
     const stopListening = signal && whenAborted(signal, () => this.#requests.abort(signal.reason))
     try {
-      return await work(this)
+      const result = await work(this)
+      this.#monitored.settle(true)
+      return result
     } catch (error) {
+      this.#monitored.settle(false)
       throw this.#explained(error)
     } finally {
       this.#isSettled = true
@@ -183,45 +219,122 @@ class FanOut {
     }
   }
 
-  untilQuorum(replicas: ReplicationSet, body: unknown): Promise<unknown[]> {
-    const captured = this.#capture(body)
-    return doUntilQuorum({ replicas, call: (instance) => this.#ask(instance, captured), signal: this.#requests.signal })
+  quorum(key: RingKey, body: unknown): Promise<unknown[]> {
+    return this.#untilQuorum(replicasOf(this.#select(false), key, this.operation), body, key)
+  }
+
+  all(body: unknown): Promise<unknown[]> {
+    const view = this.#select(true)
+    const replicas = view.replicationSet(this.operation)
+    if (replicas.maxUnavailableZones !== undefined) assertZonesAreComplete(view)
+    return this.#untilQuorum(replicas, body, undefined)
+  }
+
+  instance(id: string, body: unknown): Promise<unknown> {
+    const { whole } = this.#ring
+    const instance = whole.instance(id)
+    if (instance === undefined)
+      throw new RingError('INSTANCE_UNKNOWN', `there is no instance ${shown(id)} in the ring ${whole.key}`)
+    return this.#ask(instance, this.#capture(body))
   }
 
   batch(items: readonly unknown[], keys: readonly RingKey[]): Promise<void> {
-    const send = (instance: InstanceView, indexes: readonly number[]) =>
-      this.#ask(instance, this.#capture(indexes.map((index) => items[index])))
-    const { view: ring, operation } = this
+    const view = this.#select(false)
+    const { operation } = this
+    let unsent = items
+    let hasSent = false
+    const bodyOf = (indexes: readonly number[]): unknown => this.#capture(indexes.map((index) => unsent[index]))
+    const send = (instance: InstanceView, indexes: readonly number[]) => {
+      hasSent = true
+      return this.#ask(instance, bodyOf(indexes))
+    }
+    const ring = { key: view.key, instances: view.instances, get: (key: RingKey) => replicasOf(view, key, operation) }
     // Instances of one member may have the same address, and each needs its own items.
-    return sendBatch({ ring, keys, operation, send, signal: this.#requests.signal }, ({ id }) => id)
+    const sent = sendBatch({ ring, keys, operation, send, signal: this.#requests.signal }, ({ id }) => id)
+    const future = hasSent ? this.#future() : undefined
+    if (future) {
+      const parts = new Map<InstanceView, number[]>()
+      for (const [index, key] of keys.entries())
+        for (const instance of futureReplicas(future, key))
+          if (!parts.get(instance)?.push(index)) parts.set(instance, [index])
+      for (const [instance, indexes] of parts) void this.#copy(instance, () => bodyOf(indexes))
+    }
+    // A request that waits for a slow replica must not retain the items of the others.
+    unsent = []
+    return sent
+  }
+
+  /** Returns the ring or shard without its new instances. */
+  #select(hasReadOnly: boolean): RingView {
+    const { whole, current } = this.#ring
+    const view = this.#source.select(current, hasReadOnly)
+    this.#view = view
+    assertInstancesStay(view)
+    if (current !== whole && current.tokenCount === 0) {
+      this.#view = whole
+      throw new RingError('NOT_ENOUGH_REPLICAS', 'no instance has been ACTIVE yet')
+    }
+    return view
+  }
+
+  /** Returns the ring or shard with its new instances, if there are any and the call is a write. */
+  #future(): RingView | undefined {
+    const { future } = this.#ring
+    return future && this.operation !== operations.read ? this.#source.select(future, false) : undefined
+  }
+
+  #untilQuorum(replicas: ReplicationSet, body: unknown, key: RingKey | undefined): Promise<unknown[]> {
+    const captured = this.#capture(body)
+    const call = (instance: InstanceView): Promise<unknown> => {
+      const asked = this.#ask(instance, captured)
+      return this.#options.withInstance ? asked.then((answer) => ({ instance: instance.id, answer })) : asked
+    }
+    const responses = doUntilQuorum({ replicas, call, signal: this.#requests.signal })
+    const future = this.#future()
+    if (future) for (const instance of futureReplicas(future, key)) void this.#copy(instance, () => captured)
+    return responses
+  }
+
+  /** Sends a write to a new instance, whose response and failure do not count. */
+  async #copy(instance: InstanceView, body: () => unknown): Promise<void> {
+    try {
+      await this.#ask(instance, body(), false)
+    } catch {}
   }
 
   #capture(body: unknown): unknown {
     return this.#source.captureBody ? this.#source.captureBody(body) : body
   }
 
-  async #ask(instance: InstanceView, body: unknown): Promise<unknown> {
+  async #ask(instance: InstanceView, body: unknown, counts = true): Promise<unknown> {
+    const request = this.#monitored.start(instance.id, body)
     try {
-      return await this.#definition.parseAnswer(await this.#send(instance, body), instance.id)
+      this.#source.monitor.assertKeepsUp(instance.id)
+      const answer = await this.#definition.parseAnswer(await this.#send(instance, body, counts), instance.id)
+      this.#monitored.succeeded(request)
+      return answer
     } catch (error) {
-      this.#failures.push({ instance: instance.id, error })
+      this.#monitored.failed(request, error)
+      if (counts) this.#failures.push({ instance: instance.id, error })
       throw error
     }
   }
 
-  async #send(instance: InstanceView, body: unknown): Promise<unknown> {
+  async #send(instance: InstanceView, body: unknown, counts: boolean): Promise<unknown> {
     const { ask, mayBeNew, system } = this.#source
     const { timeoutMs = DEFAULT_TIMEOUT_MS, headers } = this.#options
     const { signal } = this.#requests
+    const terms = this.operation === operations.read ? READ_TERMS : undefined
     const until = system.now() + timeoutMs
     for (let leftMs = timeoutMs; ; leftMs = until - system.now()) {
       try {
-        return await ask(instance, this.#definition.name, body, { timeoutMs: Math.max(0, leftMs), signal, headers })
+        const time = { timeoutMs: Math.max(0, leftMs), signal, headers }
+        return await ask(instance, this.#definition.name, body, time, undefined, terms)
       } catch (error) {
         if (codeOf(error) !== 'INSTANCE_UNREACHABLE' || leftMs <= RETRY_MS || !mayBeNew(instance)) throw error
         await pause(system, RETRY_MS, signal)
-        // Once the call has settled, the caller may have modified the body.
-        if (this.#isSettled) throw error
+        // No call waits for a new instance, so its request has to outlast the call.
+        if (this.#isSettled && counts) throw error
       }
     }
   }
@@ -229,13 +342,14 @@ class FanOut {
   /** Adds the ids of the instances that failed or were unavailable to the error that ended the call. */
   #explained(error: unknown): unknown {
     const failures = [...this.#failures]
-    if (this.#requests.signal.aborted || isMistake(error) || codeOf(error) === 'CLOSED') return error
+    const view = this.#view
+    if (!view || this.#requests.signal.aborted || isMistake(error) || codeOf(error) === 'CLOSED') return error
     if (failures.length === 0 && codeOf(error) !== 'NOT_ENOUGH_REPLICAS') return error
-    const unavailable = this.view.instances
+    const unavailable = view.instances
       .filter((instance) => !instance.serves(this.operation))
       .map(({ id, state, isHeartbeatHealthy }) => `${id} (${isHeartbeatHealthy ? state : 'no recent heartbeat'})`)
     const skipped = unavailable.length === 0 ? '' : ` Unavailable instances: ${listed(unavailable)}.`
-    const subject = `${shown(this.#definition.name)} to the ring ${this.view.key}`
+    const subject = `${shown(this.#definition.name)} to the ring ${view.key}`
     if (failures.length === 0)
       return new RingError('NOT_ENOUGH_REPLICAS', `${subject} was not sent: ${messageOf(error)}.${skipped}`)
     const reasons = listed(failures.map(({ instance, error }) => `${instance} (${messageOf(error)})`))
