@@ -200,6 +200,7 @@ export const rings: Collections = {
         '`Ring.rpc`, `RingRpc.request`': (turn) => ring(turn).rpc(echo).request('key', [turn]),
         '`RingRpc.quorum`': (turn) => ring(turn).rpc(echo).quorum('key', [turn]),
         '`RingRpc.batch`': (turn) => ring(turn).rpc(echo).batch([turn], { key: String }),
+        '`RingRpc.instance`': (turn) => ring(turn).rpc(echo).instance('store-0', [turn]),
         '`TenantShard.rpc`, `RingRpc.all`': (turn) => ring(turn).shard('org', 1).rpc(echo).all([turn]),
         '`GET /api/v1/rings/{key}`': (turn) => http(`GET /api/v1/rings/${ring(turn).key}`),
         ...whole({ ...monitoring(one), '`GET /api/v1/rings`': () => http('GET /api/v1/rings') }),
