@@ -28,4 +28,5 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'deletions-are-writes' },
   { changeset: 'replica-calls-need-equal-settings' },
   { changeset: 'quorums-need-own-replicas' },
+  { changeset: 'kept-entries-need-a-data-dir' },
 ]

@@ -33,6 +33,9 @@ async function afterOutage({ stopped, survivor, join, leaves, isExternal }: Outa
 
 describe('a stopped instance', () => {
   const kept = { join: { keepOnLeave: true } }
+  const replicated = { stopped: { replicationFactor: 3 }, survivor: { replicationFactor: 3 } }
+  const instance = { id: 'b', address: '10.0.0.2:1', versions: new Map([[0x6865_6177n, 1n]]) }
+  const withHandover = { replicationFactor: 3, instance }
 
   it.each<[string, Outage]>([
     ['left with keepOnLeave', { ...kept, leaves: true }],
@@ -41,6 +44,14 @@ describe('a stopped instance', () => {
     ['asked for replicas', { stopped: { replicationFactor: 3 } }],
     ['asked for zone awareness', { stopped: { zoneAwareness: true, zone: 'east' } }],
     ['is in a ring whose other program asks for replicas', { survivor: { replicationFactor: 2 } }],
+    ['has replicas and has not stated keepOnLeave', replicated],
+    ['has replicas and onLeaving', { ...replicated, join: { keepOnLeave: false, onLeaving() {} } }],
+    [
+      'has replicas and onLeaving, which the other program lacks',
+      { ...replicated, survivor: {}, join: { keepOnLeave: false, onLeaving() {} } },
+    ],
+    ['has handover', { ...replicated, stopped: withHandover, join: { keepOnLeave: false } }],
+    ['has handover, despite autoForgetAfterMs', { stopped: withHandover, survivor: { autoForgetAfterMs: 20_000 } }],
   ])('stays until it is forgotten on request if it %s', async (_, outage) => {
     const { members, ring } = await afterOutage(outage)
     expect(listed(ring)).toEqual(['a', 'b'])
@@ -50,6 +61,7 @@ describe('a stopped instance', () => {
 
   it.each<[string, Outage]>([
     ['by default', {}],
+    ['if it has replicas but no data', { ...replicated, join: { keepOnLeave: false } }],
     ['with one replica', { stopped: { replicationFactor: 1 }, survivor: { replicationFactor: 1 } }],
     ['with autoForgetAfterMs', { ...kept, survivor: { replicationFactor: 3, autoForgetAfterMs: 20_000 } }],
   ])('is forgotten %s', async (_, outage) => {

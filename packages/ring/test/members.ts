@@ -24,7 +24,9 @@ export class Members extends Simulation {
   /** The unconnected parts of a member that has not started. */
   parts(name: string, host = name) {
     const process = this.hosts.named(host).spawn()
-    const { system } = process.options
+    const { system, transport } = process.options
+    // As on a memory network, a kept instance needs no data directory.
+    Object.assign(transport, { isInProcess: true })
     const memberlist = new Memberlist({ ...process.options, name, logger: false })
     return { process, system, memberlist, store: new KvStore({ system, logger: false }) }
   }

@@ -234,6 +234,8 @@ export interface Transport {
    * and count them here.
    */
   readonly carriedPackets?: CarriedPacketCounters
+  /** @internal Whether all members run in this process, as in samples and tests. */
+  readonly isInProcess?: boolean
   /**
    * Starts listening; may be called only once. Rejects with a {@link TransportError} (`ADDRESS_IN_USE`,
    * `ADDRESS_NOT_AVAILABLE`, …).

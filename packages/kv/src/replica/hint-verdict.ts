@@ -33,7 +33,8 @@ export interface HintVerdict {
 }
 
 export function judgeHint({ kind, isPeerOlder, isPeerOutdated, hasPeerMore, wouldRevive }: HintFacts): HintVerdict {
-  // Old heartbeats would bring back instances that have left, and the running ones write their own.
+  // Old heartbeats would bring back instances that have left, and the running ones write their own. The durable
+  // entries of a ring were restored at the start.
   if (kind === 'soft-state') return { action: 'drop' }
 
   if (kind === 'deletion') {

@@ -28,7 +28,9 @@ export function mergePairs(
     }
     replica.expire(key)
     const { outcome, cause, state } = mergePair(replica, rules, input)
-    if (outcome === 'stored') restorer.peerHas(pair)
+    // The durable part of a hint is stored already, so the peer's value of that key may add nothing.
+    const isKnown = outcome === 'unchanged' && rules.hasDurableParts && replica.entry(key) !== undefined
+    if (outcome === 'stored' || isKnown) restorer.peerHas(pair)
     // A member with a stale snapshot omits types that the deletion log covers. Receiving one proves that the sender is
     // up to date.
     if (channel === 'full-state' && rules.logs === 'parts') replica.staleData.release()

@@ -1,10 +1,11 @@
 /**
  * Merges the pairs of a snapshot. A stale pair that the deletion log does not cover could revive removed data, so it is
- * held back as a "hint" until a peer sends its key, the key is written, or a grace period ends.
+ * held back as a "hint" until a peer sends its key, the key is written, or a grace period ends. The log covers
+ * the durable entries of a ring, so those are merged at once.
  */
 
 import { hasRemovableParts } from '../rules/states.ts'
-import { asIncoming, END_OF_TIME, type NoMerge, type TypeRules } from '../rules/type-rules.ts'
+import { asIncoming, END_OF_TIME, NEVER, type NoMerge, type TypeRules } from '../rules/type-rules.ts'
 import { asUnixMs, type UnixMs } from '../types/system.ts'
 import { type KvPair, pairBytes, valueBytes } from './codec.ts'
 import type { Entry } from './entry.ts'
@@ -33,6 +34,8 @@ export class Restorer {
   readonly #earlierDeletions = new WeakMap<SavedPair, number>()
   /** The saved pairs that were restored without their transient entries, each kept for one tombstone retention. */
   readonly #abridged = new Map<string, { readonly pair: SavedPair; readonly until: number }>()
+  /** The hints whose durable entries have been merged. */
+  readonly #partlyMerged = new WeakSet<SavedPair>()
   /** The latest hint that was merged without a peer's value to check it against. Cleared by the warning about it. */
   #unchecked: { readonly key: string; readonly atMs: number } | undefined
   /** The times at which the snapshot was taken and restored. */
@@ -60,13 +63,14 @@ export class Restorer {
       const knownMs = Math.min(this.#deletedAtOf(pair), limitMs)
       if (knownMs > 0) this.#earlierDeletions.set(pair, knownMs)
     }
+    this.#restoreDurable()
     this.#takenAtMs = takenAt
     this.#restoredAtMs = wallNow
     if (this.unmerged.hasHints) this.#replica.keepsTombstonesUntil = now + this.#graceMs + this.#replica.retentionMs
     if (merged.some((pair) => this.unmerged.isOld(pair, wallNow))) staleData.withhold(now + this.#graceMs)
   }
 
-  declared({ type: { codecId }, logs }: TypeRules): void {
+  declared({ type: { codecId }, logs, hasDurableParts }: TypeRules): void {
     const { now, wallNow } = this.#replica
     for (const pair of this.unmerged.takeCodec(codecId)) {
       if (logs === 'parts' || !this.unmerged.isOld(pair, wallNow)) this.#restore(pair)
@@ -77,6 +81,30 @@ export class Restorer {
       else this.#withhold(pair)
     }
     if (logs === 'parts') for (const pair of this.unmerged.takeHintsOf(codecId)) this.#restore(pair)
+    if (hasDurableParts) this.#restoreDurable()
+  }
+
+  /** Merges the durable entries of the hints. A peer that lacks one may be new, so only the log can rule it out. */
+  #restoreDurable(): void {
+    const { types, staleData, clock } = this.#replica
+    for (const pair of this.unmerged.hints) {
+      const rules = types.get(pair.codecId)
+      if (!rules?.hasDurableParts || pair.deleted || this.#partlyMerged.has(pair) || this.#isDeletedSince(pair))
+        continue
+      const { type } = rules
+      try {
+        const state = type.decode(valueBytes(pair))
+        // The snapshot may have been saved by a release that did not log these removals.
+        staleData.record(pair.key, { type, state, deletedAt: NEVER }, undefined, clock.times.plausibleNow)
+        const durable = type.onlyDurable!(state)
+        if (durable === undefined) continue
+        this.#restore({ ...pair, value: type.encode(durable) })
+        this.#partlyMerged.add(pair)
+        staleData.restoredOld(pair.savedAtMs)
+      } catch {
+        // The merge of the whole hint reports the error.
+      }
+    }
   }
 
   /** Merges the hints of a key, or all hints. */
@@ -254,7 +282,7 @@ export class Restorer {
     const isDeletedKey = current === undefined && deleted
     const whole = type.decode(valueBytes(pair))
     const saved = type.withoutTransient?.(whole) ?? whole
-    if (saved !== whole && current === undefined && !deleted)
+    if (saved !== whole && (current === undefined || this.#partlyMerged.has(pair)) && !deleted)
       this.#abridged.set(key, { pair, until: this.#replica.now + this.#replica.retentionMs })
     const latest = rules.restoreTime(wallNow, pair.savedAtMs)
     const state = type.implausible?.(saved, latest).length ? (type.withoutImplausible?.(saved, latest) ?? saved) : saved

@@ -72,11 +72,10 @@ export class StaleData {
    * old enough to be in effect already. Propagates errors from the value type.
    */
   record(key: string, { type, state, deletedAt }: Correction, current: Entry | undefined, wallNow: UnixMs): boolean {
-    const { logs, isSoftState } = rulesOf(type)
-    if (isSoftState && logs === 'nothing') return false
-    if (deletedAt > (current?.deletedAt ?? NEVER))
+    const { logs, isSoftState, hasDurableParts } = rulesOf(type)
+    if ((!isSoftState || logs !== 'nothing') && deletedAt > (current?.deletedAt ?? NEVER))
       this.log.add(key, { part: WHOLE_KEY, upTo: deletedAt, atMs: deletedAt }, wallNow)
-    if (logs !== 'parts') return false
+    if (logs !== 'parts' && !hasDurableParts) return false
     const before = current?.type === type ? current.state : type.empty()
     let hasEffectiveRemoval = false
     for (const removal of type.removals?.(state, before) ?? []) {
@@ -185,8 +184,8 @@ export class StaleData {
     wallNow: UnixMs,
     counts: (removal: LoggedRemoval) => boolean,
   ): Correction | undefined {
-    const { logs } = rulesOf(type)
-    if (logs === 'nothing' || !this.log.mayHave(key)) return undefined
+    const { logs, hasDurableParts } = rulesOf(type)
+    if ((logs === 'nothing' && !hasDurableParts) || !this.log.mayHave(key)) return undefined
     const findFuture = (part: string): LoggedRemoval | undefined => {
       const removal = this.log.find(key, partOf(type, part))
       return removal && !isPlausible(removal.atMs, wallNow) ? removal : undefined
@@ -202,8 +201,9 @@ export class StaleData {
       const removal = this.#findPart(key, type, part, wallNow, coversParts)
       return removal && counts(removal) ? removal : undefined
     }
-    const tombstones = logs === 'parts' ? type.tombstonesFor?.(state, findPart, wallNow) : undefined
-    const loggedAt = asUnixMs(this.#find(key, WHOLE_KEY, wallNow, coversKey)?.atMs ?? NEVER)
+    const tombstones = logs === 'keys' ? undefined : type.tombstonesFor?.(state, findPart, wallNow)
+    const keyRemoval = logs === 'nothing' ? undefined : this.#find(key, WHOLE_KEY, wallNow, coversKey)
+    const loggedAt = asUnixMs(keyRemoval?.atMs ?? NEVER)
     const isDeleted = loggedAt > appliedAt && coversKey(loggedAt)
     if (tombstones === undefined && !isDeleted) return undefined
     return { type, state: tombstones ?? type.empty(), deletedAt: isDeleted ? loggedAt : NEVER }

@@ -40,6 +40,7 @@ function resolve(type: AnyValueType): TypeRules {
     ...(type.writtenAfter ? timestamped : sticky),
     type,
     logs: !type.writtenAfter ? 'nothing' : logsParts ? 'parts' : 'keys',
+    hasDurableParts: isSoftState && type.onlyDurable !== undefined,
     usesMergeContext: origin('merge', 'replace') !== undefined,
     changesInPlace: type.changesInPlace === true,
     isClearedByDeletion: type.changesInPlace === true && origin('merge', 'replace') !== undefined,

@@ -56,6 +56,8 @@ export interface TypeRules extends OrderingRules {
    * `nothing`, a key's deletion is still recorded unless `isSoftState`, to withhold an earlier saved value.
    */
   readonly logs: 'nothing' | 'keys' | 'parts'
+  /** Whether the log applies to the removals of a ring's durable entries, although `logs` is `nothing`. */
+  readonly hasDurableParts: boolean
   /** Whether edits are known to be stamped after the deletions in their `MergeContext`. */
   readonly usesMergeContext: boolean
   /** Whether a part can change without a newer timestamp, so that a deletion must spare concurrent changes. */
@@ -64,7 +66,7 @@ export interface TypeRules extends OrderingRules {
   readonly isClearedByDeletion: boolean
   /** Whether decoding is known to be fast and lossless, so that a state can be dropped in favor of its encoding. */
   readonly isPackable: boolean
-  /** Whether the entries are heartbeats, as in a ring, so that a stale copy has nothing worth restoring. */
+  /** Whether the entries are heartbeats, as in a ring, so that only the durable ones of a stale copy count. */
   readonly isSoftState: boolean
   /** Whether all members purge a deleted key at the same time, so that it can be recreated; see `PurgeSchedule`. */
   readonly guardsRecreatedKeys: boolean

@@ -190,6 +190,12 @@ export interface ValueType<State, Json = unknown> {
    */
   withoutTransient?(state: State, names?: readonly string[]): State
   /**
+   * @internal Returns the entries of a ring that are restored from a snapshot of any age, or `undefined` if it has
+   * none. {@link removals} and {@link tombstonesFor} then cover these entries, although the type has no
+   * {@link writtenAfter}.
+   */
+  onlyDurable?(state: State): State | undefined
+  /**
    * @internal Returns the state without some of its {@link names}, or the same object if none is omitted. Only dskit's
    * types have it, and the store then tracks which of their entries are other programs'. An entry that a remaining one
    * refers to is kept.

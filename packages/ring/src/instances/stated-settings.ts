@@ -4,7 +4,7 @@
  * as a JSON number.
  */
 import { InstanceState } from './instance-desc.ts'
-import { isKept, SETTINGS_COMPONENT, showsHearsay } from './marks.ts'
+import { hasNoData, isDurable, isKept, SETTINGS_COMPONENT, showsHearsay } from './marks.ts'
 
 type Versions = ReadonlyMap<bigint, bigint>
 
@@ -57,11 +57,13 @@ export const asksForReplicas = ({ replicationFactor, zoneAwareness }: RingSettin
   typeof replicationFactor === 'number' ? replicationFactor > 1 : zoneAwareness === true
 
 /**
- * Whether an entry stands for data that outlasts its process, because it is kept on purpose or its program has asked
- * for replicas. Removing it would let a quorum form without the data.
+ * Whether an entry stands for data that outlasts its process, because it is kept on purpose, or its program has asked
+ * for replicas and has not ruled out data. Removing it would let a quorum form without the data.
  */
 export const holdsData = ({ versions, state }: { readonly versions: Versions; readonly state: number }): boolean =>
-  isKept(versions, state === InstanceState.LEAVING) || asksForReplicas(settingsIn(versions) ?? {})
+  isDurable(versions) ||
+  isKept(versions, state === InstanceState.LEAVING) ||
+  (asksForReplicas(settingsIn(versions) ?? {}) && !hasNoData(versions))
 
 export const DEFAULT_REPLICATION_FACTOR = 3
 export const DEFAULT_HEARTBEAT_TIMEOUT_MS = 60_000

@@ -4,10 +4,10 @@
  */
 import type { UnixMs } from '@hearsay/kv/contract'
 import type { InstanceDesc } from '../instances/instance-desc.ts'
-import { isOfHearsay } from '../instances/marks.ts'
+import { HANDOVER_COMPONENT, hasNoData, isOfHearsay } from '../instances/marks.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
-import { holdsData } from '../instances/stated-settings.ts'
+import { asksForReplicas, holdsData } from '../instances/stated-settings.ts'
 import { type RingOptions, ringLoggerOf } from '../options/ring-options.ts'
 import { nodeSystem } from '../system.ts'
 import { autoForget, type LifecyclerDelegate } from './own-entry.ts'
@@ -32,7 +32,6 @@ export class Forgetter {
       system = nodeSystem,
       autoForgetAfterMs,
       autoForgetOnlyHearsay,
-      autoForgetSparesData,
       deaths,
     } = this.#options
     if (autoForgetAfterMs === undefined) return next
@@ -41,7 +40,7 @@ export class Forgetter {
       const silent = new Set(watch.silentFor(durationMs, ring, wallNow))
       // Spare other programs' instances while no dskit member is reachable, because their heartbeats cannot arrive.
       if (silent.size > 0) for (const id of store.remembered?.(key) ?? []) silent.delete(id)
-      if (autoForgetSparesData) for (const id of silent) if (holdsData(ring.get(id)!)) silent.delete(id)
+      for (const id of silent) if (!this.#mayExpire(ring.get(id)!)) silent.delete(id)
       return autoForgetOnlyHearsay
         ? new Set([...silent].filter((id) => isOfHearsay(id, ring.get(id)!, deaths?.marks)))
         : silent
@@ -56,6 +55,14 @@ export class Forgetter {
       return remaining
     }
     return { ...delegate, heartbeat }
+  }
+
+  #mayExpire(entry: InstanceDesc): boolean {
+    // Only a move may remove such an entry, because it restores the replicas first.
+    if (entry.versions.has(HANDOVER_COMPONENT)) return false
+    if (!this.#options.autoForgetSparesData) return true
+    // An entry that publishes no settings may have replicas too.
+    return asksForReplicas(this.#options) ? hasNoData(entry.versions) : !holdsData(entry)
   }
 
   /** Logs the removals of a heartbeat that the store has accepted. */

@@ -10,7 +10,7 @@ import {
   stateNumber,
   tokenList,
 } from '../instances/instance-desc.ts'
-import { isNew, withKept, withNew } from '../instances/marks.ts'
+import { hasNoData, isNew, withKept, withNew } from '../instances/marks.ts'
 import { isPlausible, nextSecond } from '../instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
 import { holdsData } from '../instances/stated-settings.ts'
@@ -187,7 +187,9 @@ export class OwnEntry {
     const isNewFlag = this.#readOnly !== undefined && this.#readOnly !== (before?.readOnly ?? false)
     const isRegistered = known !== undefined && isPlausible(known.registeredTimestamp, wallNow)
     const stated = withKept(versions, this.isKept, place.state === InstanceState.LEAVING)
-    const wasNew = before ? isNew(before.versions) : holdsData({ versions: stated, state: place.state })
+    const wasNew = before
+      ? isNew(before.versions)
+      : holdsData({ versions: stated, state: place.state }) || hasNoData(stated)
     const staysNew = wasNew && place.state !== InstanceState.ACTIVE
     const entry = new InstanceDesc({
       ...before?.fields(),

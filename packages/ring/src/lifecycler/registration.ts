@@ -16,7 +16,7 @@ import {
 } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { type InstanceDesc, InstanceState, stateNumber } from '../instances/instance-desc.ts'
-import { isNew, type MemberMarks, withKept, withMark } from '../instances/marks.ts'
+import { isNew, type MemberMarks, withKept, withMark, withNoData } from '../instances/marks.ts'
 import { isPlausible, ringDesc } from '../instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
 import { asksForReplicas, withSettings } from '../instances/stated-settings.ts'
@@ -415,7 +415,9 @@ function lifecyclerOf(
   const stated = withSettings(mark === undefined ? instance.versions : withMark(instance.versions, mark), options)
   // Callers of replicas must be able to tell `keepOnLeave: false` from an instance that has made no choice.
   const versions =
-    stated && join.keepOnLeave === false && asksForReplicas(options) ? withKept(stated, false, true) : stated
+    stated && join.keepOnLeave === false && asksForReplicas(options)
+      ? withKept(join.onLeaving ? stated : withNoData(stated), false, true)
+      : stated
   const common = {
     ...join,
     instance: { ...instance, versions },

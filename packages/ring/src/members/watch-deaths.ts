@@ -20,6 +20,7 @@ import type { DeathWatch } from '../lookup/ring-changes.ts'
 import { type RingLogger, type RingStore, ringLoggerOf } from '../options/ring-options.ts'
 import { nodeSystem, type RingSystem } from '../system.ts'
 import { DeadMembers, type MemberEvent } from './dead-members.ts'
+import { saveDurableEntries } from './durable-saves.ts'
 import { LateHeartbeats } from './late-heartbeats.ts'
 import { OwnInstances } from './own-instances.ts'
 import { RingMerges } from './ring-merges.ts'
@@ -160,6 +161,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
     if (!store.entry?.(key)?.deleted) onChange({ key, value: store.get(key) })
   memberlist.on('member', onMember)
   store.on('change', onChange, ({ type }) => type.codecId === ringDesc.codecId)
+  const stopSaving = saveDurableEntries(store)
   watched.add(memberlist)
   let isClosed = false
   return {
@@ -205,6 +207,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
       watched.delete(memberlist)
       memberlist.off('member', onMember)
       store.off('change', onChange)
+      stopSaving()
       for (const part of [dead, own, merges, late]) part?.close()
     },
   }

@@ -20,7 +20,7 @@ import { invalidOptions, RingError } from '../errors.ts'
 import { routingMarkOf, withOrigin, withRandomId } from '../instances/marks.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'
 import { replicaDesc } from '../instances/other-dskit-values.ts'
-import { asksForReplicas, FORGET_AFTER_TIMEOUTS } from '../instances/stated-settings.ts'
+import { FORGET_AFTER_TIMEOUTS } from '../instances/stated-settings.ts'
 import { withoutWildcard } from '../instances/wildcard.ts'
 import type { InstanceView } from '../lookup/instance-view.ts'
 import { DEFAULT_HEARTBEAT_TIMEOUT_MS } from '../lookup/view-options.ts'
@@ -81,7 +81,7 @@ export interface MemberRingsOptions extends Pick<WatchDeathsOptions, 'store' | '
     /** @internal */
     readonly asNode: NodeView
     /** @internal */
-    storeSupport(): { readonly isDskitTransport: boolean; readonly hasRandomName: boolean }
+    storeSupport(): Readonly<Record<'isDskitTransport' | 'hasRandomName' | 'isInProcess', boolean>>
   }
   /** That memberlist's `Messaging` from `@hearsay/messaging`, which requests need. Default: none. */
   readonly messaging?:
@@ -123,8 +123,8 @@ const checks: Checks<MemberRingsOptions> = {
 
 /**
  * Creates a member's rings with the defaults of `node.ring`. An instance has the member's name and address, is skipped
- * as soon as its member is declared dead, and is forgotten after ten heartbeat timeouts unless it is kept or the ring
- * asks for replicas. Create one for each memberlist, in place of `watchDeaths`, and before `memberlist.start()`, so
+ * as soon as its member is declared dead, and is forgotten after ten heartbeat timeouts unless it is kept or may have
+ * replicas of data. Create one for each memberlist, in place of `watchDeaths`, and before `memberlist.start()`, so
  * that the store keeps the seeds' rings.
  */
 export class MemberRings {
@@ -245,7 +245,7 @@ export class MemberRings {
 
   #withDefaults(key: string, options: OpenOptions): RingInit {
     const { memberlist, logger, system, node } = this.#options
-    const { isDskitTransport, hasRandomName } = memberlist.storeSupport()
+    const { isDskitTransport, hasRandomName, isInProcess } = memberlist.storeSupport()
     // Go programs can register in a ring only through etcd, Consul, or gossip over dskit's transport.
     const isShared = this.#isExternal || isDskitTransport
     const own = { id: memberlist.name, address: memberlist.address, zone: '', ...given(options.instance ?? {}) }
@@ -256,8 +256,7 @@ export class MemberRings {
     const hasRandomId = isNamedAfterMember && (node?.hasRandomName ?? hasRandomName)
     const tokenStore = this.#tokenStore(key, hasRandomId ? RANDOM_ID_IN_FILES : instanceId, tokensFile)
     const { heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS } = options
-    const neverForgets = node?.followsMimir || asksForReplicas(options)
-    const forgetAfterMs = neverForgets ? Number.POSITIVE_INFINITY : FORGET_AFTER_TIMEOUTS * heartbeatTimeoutMs
+    const forgetAfterMs = node?.followsMimir ? Number.POSITIVE_INFINITY : FORGET_AFTER_TIMEOUTS * heartbeatTimeoutMs
     let versions = options.instance?.versions
     if (isShared && !node?.followsMimir) versions = withOrigin(versions, memberlist)
     if (hasRandomId && (!node?.followsMimir || this.#writesMarks)) versions = withRandomId(versions, memberlist)
@@ -265,6 +264,7 @@ export class MemberRings {
       ...rest,
       isPartOfNode: true,
       hasRandomId,
+      needsSavedStore: !this.#isExternal && !isInProcess,
       isZoneOptional: options.isZoneOptional ?? (node?.followsMimir && !options.isDefined),
       isNamedAfterHost: hasHostId,
       sharesRing: (hasDefaultId || isNamedAfterMember) && isShared ? this.#sharesRings : undefined,

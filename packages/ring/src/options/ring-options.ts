@@ -70,6 +70,8 @@ export interface RingStore {
   declare?(type: ValueType<unknown>): void
   /** The keys that are known to hold a ring of instances, for `node.rings()`. */
   ringKeys?(): readonly string[]
+  /** @internal Set by a `DataDir`. Saves the store now. */
+  readonly saveFiles?: (() => Promise<boolean>) | undefined
   /** @internal The shutdown of the member that replicates this store. */
   readonly shutdown?: MemberShutdown | undefined
   /** @internal The entries of other programs that may be outdated, and so justify no automatic edit. */
@@ -146,6 +148,8 @@ export interface RingOptions extends RingViewOptions {
   readonly isPartOfNode?: boolean | undefined
   /** @internal Limits `autoForgetAfterMs` to entries that are not kept and whose program has not asked for replicas. */
   readonly autoForgetSparesData?: boolean | undefined
+  /** @internal Whether the ring is lost in a full stop unless the members save their stores. */
+  readonly needsSavedStore?: boolean | undefined
   /** @internal Returns what `ask` is given in place of a body, so that a retry does not see later changes to it. */
   readonly captureBody?: ((body: unknown) => unknown) | undefined
   /** @internal Set if the instance has a default id. Returns whether other programs may have entries in the ring. */
@@ -175,6 +179,7 @@ const ringChecks: Checks<RingOptions> = {
   deaths: mustWithoutValue('the result of watchDeaths()', (value) => hasMethods(value, 'isDead')),
   autoForgetOnlyHearsay: flag,
   autoForgetSparesData: internal(flag),
+  needsSavedStore: internal(flag),
   captureBody: internal(callable),
   isPartOfNode: internal(flag),
   hasRandomId: internal(flag),
@@ -206,8 +211,9 @@ export interface NodeRingOptions
   readonly zone?: string | undefined
   /**
    * While this node is in the ring, remove instances whose last heartbeat is older than this; `Infinity` disables
-   * removal. If set, it applies to every instance. Default ten times the heartbeat timeout, for hearsay's instances
-   * that are not kept with `keepOnLeave`; never in a ring that asks for replicas, or with the `mimir` profile.
+   * removal. If set, it applies to every instance without `handover`. Default ten times the heartbeat timeout, for
+   * hearsay's instances that are not kept with `keepOnLeave` and, in a ring that asks for replicas, have no
+   * `onLeaving`; never with the `mimir` profile.
    */
   readonly autoForgetAfterMs?: number | undefined
   /**
@@ -357,7 +363,7 @@ export interface JoinOptions {
   /**
    * Keep the entry in the ring as LEAVING, for the next start to take over. It is then forgotten only on request.
    * A ring from `defineRing` accepts true only with a fixed id, and requires this option if it asks for replicas.
-   * Default false.
+   * With replicas, true also needs a `dataDir`, unless the ring is in etcd or Consul. Default false.
    */
   readonly keepOnLeave?: boolean | undefined
   /**
@@ -415,6 +421,11 @@ export function assertCanJoin(ring: RingOptions, { keepOnLeave }: JoinOptions): 
     !keepOnLeave || !ring.isDefined || !ring.hasRandomId,
     'keepOnLeave',
     "needs an id that stays the same across restarts, but this one is the member's random name. Set the member's name or instanceId",
+  )
+  problems.require(
+    !keepOnLeave || !ring.isDefined || !asksForReplicas(ring) || !ring.needsSavedStore || Boolean(ring.store.saveFiles),
+    'keepOnLeave',
+    'needs a store that is saved, or the entry would be lost when all members stop, and reads would miss its data. Pass dataDir to createNode(), or give the store a DataDir. Pass false if the instance has no data',
   )
   throwIfAny(problems, invalidOptions(` (instance ${instance.id} of the ring ${key})`))
 }
