@@ -3,6 +3,7 @@ import { KvStore, replicate } from '@hearsay/kv'
 import { type Member, type MemberEvent, Memberlist } from '@hearsay/membership'
 import { Messaging } from '@hearsay/messaging'
 import type { HearsayNode, Logger } from '@hearsay/node'
+import { DataDir } from '@hearsay/persistence'
 import { MemberRings } from '@hearsay/ring'
 import type { HostProcess } from '@hearsay/simulator'
 
@@ -20,16 +21,18 @@ interface Settings {
   readonly seeds: readonly string[]
   readonly hasMessaging: boolean
   readonly logger: Logger
+  readonly dataDir?: string
 }
 
 export async function composeMember(
   { options: { system, transport } }: HostProcess,
-  { name, seeds, hasMessaging, logger }: Settings,
+  { name, seeds, hasMessaging, logger, dataDir }: Settings,
 ): Promise<ClusterMember> {
   const memberlist = new Memberlist({ name, transport, system, logger })
   const messaging = hasMessaging ? new Messaging(memberlist) : undefined
   const store = new KvStore({ system, logger })
   replicate(store, { memberlist, messaging })
+  if (dataDir) new DataDir({ path: dataDir, name, store, system, logger })
   const rings = new MemberRings({ memberlist, store, messaging, system, logger })
   messaging?.handle('echo', (body) => body)
   await memberlist.start({ join: seeds })

@@ -71,8 +71,8 @@ export function quorumTrial(seed: number, kind: QuorumKind): Promise<JournalResu
     const name = `p${processCount++}`
     const seeds = host === distributorHost ? [] : [distributorHost.address]
     const member = await (kind === 'node'
-      ? createNode({ ...process.options, name, join: seeds, logger })
-      : composeMember(process, { name, seeds, logger, hasMessaging: true }))
+      ? createNode({ ...process.options, name, join: seeds, dataDir: '/data', logger })
+      : composeMember(process, { name, seeds, logger, hasMessaging: true, dataDir: '/data' }))
     return { process, member }
   }
 
