@@ -30,16 +30,19 @@ export interface ReplicasCase {
   readonly lateMs: number
   readonly maxHandlerMs: number
   readonly maxHookMs: number
+  /** The default, except where a step waits for ten such timeouts, which is costly. */
+  readonly heartbeatTimeoutMs: number
 }
 
 export function drawCase(seed: number, { handover = false, faults = false }: Mode): ReplicasCase {
   const random = new World({ seed }).random('replicas case')
+  const [hasZones, isKept] = [random() < 0.5, random() < (handover ? 0.55 : 0.75)]
   return {
     seed,
     hasHandover: handover,
     hasFaults: faults,
-    hasZones: random() < 0.5,
-    isKept: random() < (handover ? 0.55 : 0.75),
+    hasZones,
+    isKept,
     hasSpareDataDirs: random() < 0.3,
     kind: pick(random, ['node', 'composed', 'mixed']),
     size: pick(random, [3, 3, 4, 5]),
@@ -48,5 +51,6 @@ export function drawCase(seed: number, { handover = false, faults = false }: Mod
     lateMs: pick(random, [0, 100, 400]),
     maxHandlerMs: pick(random, [0, 20, 400]),
     maxHookMs: pick(random, [0, 30, 300]),
+    heartbeatTimeoutMs: isKept || handover ? 60_000 : 20_000,
   }
 }

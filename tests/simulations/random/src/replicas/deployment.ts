@@ -12,6 +12,7 @@ import { Volume } from './volume.ts'
 const GRACE_MS = 30_000
 /** The time allowed for a join, and for anything that a fault or another's crash holds up. */
 const HANG_MS = 180_000
+const LATE_CALLER = 'late-caller'
 const MAX_LOAD_MS = 2000
 /** How long it takes to copy a volume, during which its process is frozen. */
 const FREEZE_MS = 10
@@ -21,7 +22,7 @@ export interface Machine {
   readonly id: string
   readonly role: 'instance' | 'caller'
   readonly zone: string | undefined
-  readonly host: Host
+  host: Host
   volume: Volume
   /** `isRecognizable`: whether the instance has had a chance to tell others that it has run since the copy. */
   backup?: { readonly volume: Volume; isRecognizable: boolean } | undefined
@@ -48,6 +49,8 @@ export class Deployment {
   readonly hosts: Hosts
   machines: Machine[] = []
   readonly #scene: Scene
+  /** The ids of the machines whose last process has crashed. */
+  readonly #crashed = new Set<string>()
   #instanceCount = 0
   #volumeCount = 0
 
@@ -59,7 +62,7 @@ export class Deployment {
       delayMs: (_, to) => 0.1 + maxDelayMs * random() + (to === late.host.address ? lateMs : 0),
     })
     this.#add('caller', 'caller', undefined)
-    const late = this.#add('late-caller', 'caller', undefined)
+    const late = this.#add(LATE_CALLER, 'caller', undefined)
   }
 
   get instances(): Machine[] {
@@ -100,6 +103,7 @@ export class Deployment {
     const running: Running = { process, ended, end }
     machine.running = running
     ledger.mount(machine.volume)
+    this.#crashed.delete(machine.id)
     const outcome = await this.attempt(machine, 'start', HANG_MS, () => this.#run(machine, running, whileJoining))
     if (outcome === 'done' && machine.backup && !ledger.fault.isOn) machine.backup.isRecognizable = true
     if (outcome !== 'failed') return outcome
@@ -132,7 +136,7 @@ export class Deployment {
     if (outcome === 'interrupted' || !machine.running) return 'interrupted'
     // The ring has said that it no longer needs these copies, so their end excuses nothing.
     this.#scene.ledger.volumes.delete(machine.volume)
-    this.#mount(machine, this.#newVolume(machine.id))
+    this.#mount(machine, this.#newVolume(machine))
     return this.stop(machine)
   }
 
@@ -140,6 +144,7 @@ export class Deployment {
     if (!machine.running) return
     this.#scene.ledger.trace(`${machine.id} crashes`)
     this.#scene.ledger.count('crashes')
+    this.#crashed.add(machine.id)
     this.#scene.stir(3)
     this.#exit(machine, false)
   }
@@ -147,15 +152,25 @@ export class Deployment {
   /** Gives a stopped instance an empty volume. */
   wipe(machine: Machine): void {
     this.#scene.ledger.destroy(machine.volume, this.#scene.case.hasHandover)
-    this.#mount(machine, this.#newVolume(machine.id))
+    this.#mount(machine, this.#newVolume(machine))
   }
 
   /** Copies an instance's volume, whether it runs or not. */
   async backUp(machine: Machine): Promise<void> {
     machine.running?.process.pause(FREEZE_MS)
-    const volume = await machine.volume.copy(machine.host, this.#newVolume(machine.id).name)
+    const volume = await machine.volume.copy(machine.host, this.#newVolume(machine).name)
     this.#scene.ledger.trace(`${machine.volume.name} is copied to ${volume.name}`)
     machine.backup = { volume, isRecognizable: false }
+  }
+
+  /** Gives a stopped instance another address. Its volume follows it. */
+  async relocate(machine: Machine): Promise<void> {
+    const host = this.hosts.add()
+    await machine.volume.moveFiles(machine.host, host)
+    // A copy from a run has the lock of a process that the new host cannot see, and so could not start at once.
+    machine.backup = undefined
+    machine.host = host
+    this.#scene.ledger.trace(`${machine.id} gets the address ${host.address}`)
   }
 
   /** Gives a stopped instance the earlier copy of its volume. */
@@ -213,6 +228,7 @@ export class Deployment {
     const { process } = running
     const member = await startMember(process, {
       isComposed: kind === 'mixed' ? scene.chance(0.5) : kind === 'composed',
+      isGossipOnly: id === LATE_CALLER && scene.case.lateMs > 0,
       name: id,
       seeds: this.machines.filter((other) => other !== machine).map(({ host }) => host.address),
       dataDir: role === 'instance' && isKept ? volume.path : hasSpareDataDirs ? '/data' : undefined,
@@ -246,7 +262,7 @@ export class Deployment {
     // Its data was in memory. After a leave with `handover`, others must have it.
     if (hasLeft && each.hasHandover) ledger.volumes.delete(machine.volume)
     else ledger.destroy(machine.volume, each.hasHandover)
-    this.#mount(machine, this.#newVolume(machine.id))
+    this.#mount(machine, this.#newVolume(machine))
   }
 
   #loggerOf(id: string): Logger {
@@ -254,21 +270,24 @@ export class Deployment {
     const { ledger } = scene
     const line = (message: string, fields: unknown): string => `${id} logs "${message}" ${JSON.stringify(fields ?? {})}`
     const detail = (message: string, fields?: unknown): void => scene.detail(() => line(message, fields))
-    const warn = (message: string, fields?: unknown): void => {
-      if (ledger.fault.isOn) ledger.trace(line(message, fields))
+    // The manual announces this warning for a leave that lacks only the confirmation of a peer that has exited.
+    const isAboutCrash = ({ code, peers }: Record<string, unknown> = {}): boolean =>
+      code === 'HEARSAY_STORE_NOT_TRANSFERRED' && `${peers}`.split(/, ?/).every((peer) => this.#crashed.has(peer))
+    const warn = (message: string, fields?: Record<string, unknown>): void => {
+      if (ledger.fault.isOn || isAboutCrash(fields)) ledger.trace(line(message, fields))
       else ledger.violate('no-warning', line(message, fields))
     }
     return { debug: detail, info: detail, warn, error: warn }
   }
 
   #add(id: string, role: Machine['role'], zone: string | undefined): Machine {
-    const machine = { id, role, zone, host: this.hosts.add(), volume: this.#newVolume(id) }
+    const machine = { id, role, zone, host: this.hosts.add(), volume: this.#newVolume({ id, zone }) }
     this.machines.push(machine)
     return machine
   }
 
-  #newVolume(id: string): Volume {
-    return new Volume(`${id}.v${this.#volumeCount++}`)
+  #newVolume({ id, zone }: Pick<Machine, 'id' | 'zone'>): Volume {
+    return new Volume(`${id}.v${this.#volumeCount++}`, zone ?? id)
   }
 
   #mount(machine: Machine, volume: Volume): void {

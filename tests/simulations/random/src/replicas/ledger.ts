@@ -160,7 +160,7 @@ export class Ledger extends Journal<Invariant> {
       const { id, key } = write
       if (!volume.has(key, id) || (!isRestorable && oldCopy?.has(key, id))) continue
       this.note(id, `destroyed with ${volume.name}`)
-      const left = [...this.volumes].filter((other) => other.has(key, id)).length
+      const left = new Set([...this.volumes].flatMap((other) => (other.has(key, id) ? [other.domain] : []))).size
       if (isRestorable && left === 0) write.excuse ??= 'lost'
       if (!isRestorable) write.isComplete = false
       if (!isRestorable && left < QUORUM) write.excuse = 'weakened'

@@ -14,6 +14,8 @@ export interface Member extends Pick<HearsayNode, 'ring' | 'rpc'> {
 
 export interface MemberSettings {
   readonly isComposed: boolean
+  /** Whether a composed member's store hears of changes only by gossip, which takes some rounds. */
+  readonly isGossipOnly: boolean
   readonly name: string
   readonly seeds: readonly string[]
   readonly dataDir: string | undefined
@@ -21,13 +23,13 @@ export interface MemberSettings {
 }
 
 export async function startMember({ options }: HostProcess, settings: MemberSettings): Promise<Member> {
-  const { isComposed, name, seeds, dataDir: path, logger } = settings
+  const { isComposed, isGossipOnly, name, seeds, dataDir: path, logger } = settings
   if (!isComposed) return createNode({ ...options, name, join: seeds, dataDir: path, logger })
   const { system, transport } = options
   const memberlist = new Memberlist({ name, transport, system, logger })
   const messaging = new Messaging(memberlist)
   const store = new KvStore({ system, logger })
-  replicate(store, { memberlist, messaging })
+  replicate(store, isGossipOnly ? { memberlist } : { memberlist, messaging })
   const dataDir = path === undefined ? undefined : new DataDir({ path, name, store, system, logger })
   const tokenStore = dataDir && ((key: string, id: string) => dataDir.tokenStore(key, id))
   const rings = new MemberRings({ memberlist, store, messaging, tokenStore, system, logger })

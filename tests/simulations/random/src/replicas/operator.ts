@@ -1,6 +1,7 @@
 /** The procedures from which the steps are made, as the manual tells an operator to carry them out. */
+import type { InstanceView } from '@hearsay/ring'
 import { REPLICATION_FACTOR } from './case.ts'
-import type { Deployment, Machine } from './deployment.ts'
+import { Abandoned, type Deployment, type Machine } from './deployment.ts'
 import type { Scene } from './scene.ts'
 
 /** The time allowed for news to reach every member, and for the verdict on a crashed one. */
@@ -103,23 +104,28 @@ export class Operator {
    */
   async awaitViews(): Promise<void> {
     const scene = this.#scene
-    if (scene.case.hasHandover) return
     const { ledger } = scene
-    const isCurrent = (): boolean => {
-      const serving = this.#deployment.machines.filter(({ running }) => running?.ring)
-      const own = serving.flatMap(({ id, running }) => running!.ring!.view().instance(id) ?? [])
-      const textOf = (entries: typeof own): string =>
-        String(entries.map(({ id, state, memberMark }) => `${id} ${state} ${memberMark}`).sort())
-      return serving.every(({ running }) => textOf([...running!.ring!.instances()]) === textOf(own))
-    }
+    if (scene.case.hasHandover) return
     // A process that has the name and the address of its predecessor may have the same entry too.
     await scene.sleep(500 + 2 * scene.case.lateMs)
     await scene.until(() => !ledger.fault.isOn, Number.POSITIVE_INFINITY)
-    if (!(await scene.until(isCurrent, NEWS_MS))) {
-      const views = this.#deployment.machines.map(
-        ({ id, running }) => `${id} sees ${running?.ring?.instances().map((each) => `${each.id} ${each.state}`)}`,
-      )
-      ledger.violate('placement', `the views do not show exactly the running instances: ${views.join('; ')}`)
+    if (await scene.until(() => this.#staleView() === undefined, NEWS_MS)) return
+    ledger.violate('placement', this.#staleView()!)
+    throw new Abandoned()
+  }
+
+  #staleView(): string | undefined {
+    const serving = this.#deployment.machines.filter(({ running }) => running?.ring)
+    const entryText = ({ id, state, memberMark }: InstanceView): string => `${id} (${state}, mark ${memberMark})`
+    const own = serving.flatMap(({ id, running }) => running!.ring!.view().instance(id) ?? []).map(entryText)
+    for (const { id, running } of serving) {
+      const seen = running!.ring!.instances().map(entryText)
+      const [surplus, lacking] = [
+        seen.filter((each) => !own.includes(each)),
+        own.filter((each) => !seen.includes(each)),
+      ]
+      if (surplus.length + lacking.length > 0) return `the ring of ${id} still has [${surplus}], and lacks [${lacking}]`
     }
+    return undefined
   }
 }

@@ -11,8 +11,8 @@ const MAX_INSTANCES = 7
 const MAX_DOWN_MS = 12_000
 /** A process that crashes during a move returns before the move may give up. */
 const MAX_INTERRUPTION_MS = 6000
-/** Ten heartbeat timeouts, after which a crashed instance that is not kept is forgotten, and a minute to notice. */
-const EXPIRY_MS = 660_000
+/** A crashed instance that is not kept is forgotten after ten heartbeat timeouts. Members get two more to notice. */
+const EXPIRY_TIMEOUTS = 12
 
 export interface Stage {
   readonly scene: Scene
@@ -32,6 +32,7 @@ export interface Step {
 
 const hasRoom = ({ deployment }: Stage): boolean => deployment.instances.length < MAX_INSTANCES
 const hasSpare = ({ operator }: Stage): boolean => operator.spare(1).length > 0
+const canScaleWithoutOne = (stage: Stage): boolean => stage.scene.case.hasHandover && hasRoom(stage)
 
 export const steps: readonly Step[] = [
   { name: 'scale up', weight: 3, isPossible: hasRoom, run: scaleUp },
@@ -43,6 +44,7 @@ export const steps: readonly Step[] = [
   { name: 'crash', weight: 3, isFaultless: true, run: crash },
   { name: 'crash in a join', weight: 3, isFaultless: true, isPossible: hasRoom, run: crashInJoin },
   { name: 'crash in a leave', weight: 4, isFaultless: true, isPossible: hasSpare, run: crashInLeave },
+  { name: 'scale without one', weight: 2, isFaultless: true, isPossible: canScaleWithoutOne, run: scaleWithoutOne },
   { name: 'loss of two', weight: 1, isFaultless: true, run: loseTwo },
   { name: 'full stop', weight: 2, isFaultless: true, run: fullStop },
 ]
@@ -83,9 +85,11 @@ async function deploy({ scene, deployment, operator }: Stage): Promise<void> {
     const groups = hasZones
       ? ZONES.map((zone) => instances.filter((each) => each.zone === zone))
       : instances.map((each) => [each])
+    const changesAddresses = !scene.case.hasFaults && scene.chance(0.4)
     const restartOne = async (machine: Machine): Promise<void> => {
       await operator.shutDown(machine)
       await scene.sleep(scene.anyMs(2000))
+      if (changesAddresses) await deployment.relocate(machine)
       await deployment.start(machine)
     }
     for (const group of groups) {
@@ -208,6 +212,19 @@ function crashInMoves(
   return ledger.withAbsence(() => (hasQuorum ? run() : ledger.outage.during(run)))
 }
 
+/** Scales up or down while a crashed instance stays down, which must hold up no move. */
+function scaleWithoutOne(stage: Stage): Promise<void> {
+  const { scene, deployment, operator } = stage
+  const leaving = scene.chance(0.5) ? operator.spare(1) : []
+  const victim = scene.pick(deployment.instances.filter((machine) => !leaving.includes(machine)))
+  return scene.ledger.withAbsence(async () => {
+    deployment.crash(victim)
+    await scene.sleep(MAX_DOWN_MS * scene.random())
+    await (leaving.length > 0 ? operator.retire(leaving[0]!) : scaleUp(stage))
+    await recover(stage, victim, MAX_INTERRUPTION_MS, deployment.callers[0]!)
+  })
+}
+
 /** Restarts a stopped process with any volume, perhaps through a further crash, or gives its instance up. */
 async function recover(stage: Stage, machine: Machine, maxDownMs: number, witness: Machine): Promise<void> {
   const { scene, deployment, operator } = stage
@@ -234,7 +251,10 @@ function loseTwo({ scene, deployment, operator }: Stage): Promise<void> {
       for (const machine of dead) deployment.remove(machine)
       await Promise.all(dead.map(({ zone }) => operator.join(deployment.add(zone))))
       const ring = deployment.callers[0]!.running!.ring!
-      await scene.until(() => dead.every(({ id }) => !ring.view().instance(id)), EXPIRY_MS)
+      await scene.until(
+        () => dead.every(({ id }) => !ring.view().instance(id)),
+        EXPIRY_TIMEOUTS * each.heartbeatTimeoutMs,
+      )
     }
     await operator.replenish()
     await operator.awaitViews()

@@ -19,8 +19,8 @@ export const put = defineRequest<Item[]>('put')
 /** Responds with the ids of a key's writes, or without a key with those of all writes. */
 export const get = defineRequest<{ readonly readId: number; readonly key?: string }, number[]>('get')
 
-export const ringOf = ({ hasZones }: ReplicasCase) =>
-  defineRing('store', { replicationFactor: REPLICATION_FACTOR, zoneAwareness: hasZones })
+export const ringOf = ({ hasZones, heartbeatTimeoutMs }: ReplicasCase) =>
+  defineRing('store', { replicationFactor: REPLICATION_FACTOR, zoneAwareness: hasZones, heartbeatTimeoutMs })
 
 export class Store {
   /** While this is set, the data is not yet in memory, and a read finds nothing. */

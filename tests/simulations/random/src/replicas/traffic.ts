@@ -78,9 +78,11 @@ export class Traffic {
     const { ledger } = this.#scene
     const due = ledger.due()
     const readId = this.#readCount++
-    await this.#call(caller, `read ${readId} of all`, async (ring, title) =>
-      ledger.checkRead('all-read', title, due, await ring.rpc(get).all({ readId }, options)),
-    )
+    await this.#call(caller, `read ${readId} of all`, async (ring, title) => {
+      const view = ring.instances().map(({ id, state }) => (state === 'ACTIVE' ? id : `${id}:${state}`))
+      const responses = await ring.rpc(get).all({ readId }, options)
+      ledger.checkRead('all-read', `${title} in a view of [${view.join(' ')}],`, due, responses)
+    })
   }
 
   /** Writes every key to a tenant's shard. Resolves with a function that reads the writes from that shard. */

@@ -1,16 +1,17 @@
 /** What an instance stores: the program's data and, beside it, its `dataDir`. */
-import type { Host, HostSystem } from '@hearsay/simulator'
-
-type Disk = HostSystem['disk']
+import type { Host } from '@hearsay/simulator'
 
 export class Volume {
   /** The ids of each key's writes. No write replaces another, so that none can hide the loss of an earlier one. */
   readonly data = new Map<string, Set<number>>()
   /** Also the name of its `dataDir`. */
   readonly name: string
+  /** Its zone, or else its instance. Copies in one failure domain count as one. */
+  readonly domain: string
 
-  constructor(name: string) {
+  constructor(name: string, domain: string) {
     this.name = name
+    this.domain = domain
   }
 
   get path(): string {
@@ -27,22 +28,32 @@ export class Volume {
 
   /** Copies the volume on its host. The copy is consistent only if no process writes meanwhile. */
   async copy(host: Host, name: string): Promise<Volume> {
-    const copy = new Volume(name)
+    const copy = new Volume(name, this.domain)
     for (const [key, ids] of this.data) copy.data.set(key, new Set(ids))
-    const process = host.spawn()
-    await copyTree(process.options.system.disk, this.path, copy.path)
-    process.crash()
+    await copyFiles(host, this.path, host, copy.path)
     return copy
+  }
+
+  /** Makes its `dataDir` available on another host. */
+  moveFiles(from: Host, to: Host): Promise<void> {
+    return copyFiles(from, this.path, to, this.path)
   }
 }
 
-async function copyTree(disk: Disk, from: string, to: string): Promise<void> {
-  if ((await disk.stat(from)).isDirectory()) {
-    await disk.mkdir(to)
-    await Promise.all((await disk.readdir(from)).map((name) => copyTree(disk, `${from}/${name}`, `${to}/${name}`)))
-  } else {
-    const file = await disk.open(to, 'w')
-    await file.writeFile(await disk.readFile(from))
-    await file.close()
+async function copyFiles(fromHost: Host, fromPath: string, toHost: Host, toPath: string): Promise<void> {
+  const [reader, writer] = [fromHost.spawn(), toHost.spawn()]
+  const [source, target] = [reader.options.system.disk, writer.options.system.disk]
+  const copy = async (from: string, to: string): Promise<void> => {
+    if ((await source.stat(from)).isDirectory()) {
+      await target.mkdir(to)
+      await Promise.all((await source.readdir(from)).map((name) => copy(`${from}/${name}`, `${to}/${name}`)))
+    } else {
+      const file = await target.open(to, 'w')
+      await file.writeFile(await source.readFile(from))
+      await file.close()
+    }
   }
+  await copy(fromPath, toPath)
+  reader.crash()
+  writer.crash()
 }
