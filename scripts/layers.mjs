@@ -89,6 +89,7 @@ const folders = {
     'options',
     'requests',
     'members',
+    'moves',
     'lifecycler',
     'partitions',
     'node',

@@ -27,6 +27,7 @@ import type { KeptFile } from './kept-file.ts'
 import { DataDirLock } from './lock.ts'
 import { makeOwnFilesPrivate } from './own-files.ts'
 import { warnOfRepair } from './read-files.ts'
+import { RecordFile } from './record-file.ts'
 import { nodeSystem } from './system.ts'
 
 /** Options of {@link DataDir}. */
@@ -167,7 +168,9 @@ export class DataDir {
     const path = join(this.#path, 'tokens', fileName(ringKey), `${fileName(instanceId)}.json`)
     const file = this.#tokens.get(path) ?? new TokensFile(path, instanceId, this.#logger, this.#disk, true)
     this.#tokens.set(path, file)
-    if (this.#takeover) file.kept.abandon()
+    const recordPath = join(this.#path, 'replicas', fileName(ringKey), `${fileName(instanceId)}.json`)
+    file.record ??= new RecordFile(this.#disk, recordPath)
+    if (this.#takeover) for (const { kept } of [file, file.record]) kept.abandon()
     return file
   }
 
@@ -220,7 +223,8 @@ export class DataDir {
   }
 
   #keptFiles(): KeptFile[] {
-    return [this.#incarnation, ...this.#tokens.values()].map(({ kept }) => kept)
+    const ofRings = [...this.#tokens.values()].flatMap((file) => [file, file.record!])
+    return [this.#incarnation, ...ofRings].map(({ kept }) => kept)
   }
 }
 

@@ -73,6 +73,21 @@ export type RingErrorCode =
    * as a failed replica. Fix: find out why its handler is slow, or write less.
    */
   | 'REPLICA_SLOW'
+  /**
+   * A hook of `handover` threw, or the move made no progress or ran out of time. The ring is as it was before. Fix: see
+   * the message, which names the instance and the hook, and try again.
+   */
+  | 'MOVE_FAILED'
+  /**
+   * A move needs instances that are stopped, unreachable or empty, and the message names them. The ring is as it was
+   * before. Fix: start them, or give up their data with `ring.forget(id, { acceptLoss: true })`.
+   */
+  | 'MOVE_BLOCKED'
+  /**
+   * The ring has instances with and without `handover`, so no data can move. Fix: pass `handover` in every program
+   * that joins the ring.
+   */
+  | 'MOVE_UNSUPPORTED'
   /** The ring was closed. Fix: no action is needed. */
   | 'CLOSED'
   /** One or more options are invalid. Fix: correct the options named in the message. */

@@ -10,7 +10,7 @@ import {
   stateNumber,
   tokenList,
 } from '../instances/instance-desc.ts'
-import { hasNoData, isNew, withKept, withNew } from '../instances/marks.ts'
+import { HANDOVER_COMPONENT, hasNoData, isNew, withKept, withNew } from '../instances/marks.ts'
 import { isPlausible, nextSecond } from '../instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
 import { holdsData } from '../instances/stated-settings.ts'
@@ -29,6 +29,8 @@ export interface OwnEntryOptions {
   readonly generator: TokenGenerator
   /** Interval between heartbeats in milliseconds; 0 disables them. */
   readonly heartbeatPeriodMs: number
+  /** @internal The item and the tokens of an instance with `handover`, which its moves change. */
+  readonly moves?: { readonly mark: bigint; readonly tokens: Uint32Array | undefined } | undefined
 }
 
 /** The local instance's entry in the store after an edit. */
@@ -172,8 +174,9 @@ export class OwnEntry {
    * `aheadSeconds` is added to the timestamp of a missing entry.
    */
   #written(ring: RingDesc, place: Place, aheadSeconds: number, wallNow: UnixMs, claims: readonly Claim[] = []) {
-    const { instance, heartbeatPeriodMs } = this.#options
-    const { id, address, zone = '', versions = new Map() } = instance
+    const { instance, heartbeatPeriodMs, moves } = this.#options
+    const { id, address, zone = '', versions: given = new Map() } = instance
+    const versions = moves ? new Map(given).set(HANDOVER_COMPONENT, moves.mark) : given
     const existing = ring.get(id)
     const known = liveEntry(ring, id)
     const before = known ?? this.#last
@@ -195,6 +198,7 @@ export class OwnEntry {
       ...before?.fields(),
       ...(isNewFlag ? { readOnly: this.#readOnly!, readOnlyUpdatedTimestamp: now } : {}),
       ...place,
+      tokens: moves?.tokens ?? place.tokens,
       addr: address,
       timestamp,
       zone,

@@ -42,6 +42,7 @@ import {
   instanceRegister,
   type LifecyclerDelegate,
   leaveOnStopping,
+  type OwnEntryOptions,
   tokensPersistency,
   withTombstoneOf,
 } from './own-entry.ts'
@@ -67,6 +68,17 @@ export interface ShutdownStep {
 
 type HookName = 'onDrain' | 'onLeaving' | 'onFlush'
 
+/** What a registration uses of an instance with `handover`. `MovingInstance` describes these members. */
+export interface InstanceMoves extends NonNullable<OwnEntryOptions['moves']> {
+  readonly hasKeys: boolean
+  readonly isSeated: boolean
+  join(entry: { show(state: number): Promise<void> }): Promise<void>
+  moveOut(signal: AbortSignal): Promise<void>
+  dropSurplus(): Promise<void>
+  stop(): Promise<void>
+  close(): Promise<void>
+}
+
 /** Runs one instance's lifecycler and shutdown hooks, from join to leave. */
 export class Registration {
   /** Resolves when the instance has joined, or rejects with a {@link RingError} if the join fails. */
@@ -85,7 +97,10 @@ export class Registration {
   // Invariant: every call settles, whatever the order of calls, and no timer remains once `#ended` is set.
   readonly #requests = new PendingRequests()
   /** Aborted when the time for shutdown hooks runs out. */
-  readonly #outOfTime = new AbortController()
+  #outOfTime = new AbortController()
+  readonly #moves: InstanceMoves | undefined
+  /** Set while the data is moved out, which precedes the leave of the entry. */
+  #movingOut: Promise<void> | undefined
   readonly #started: Promise<void>
   readonly #logger: Pick<ProblemLogger, 'warn'>
   readonly #warnings: ThrottledLogger
@@ -109,7 +124,8 @@ export class Registration {
   #heartbeatFailures = 0
 
   /** `onWritten` is called after each write of the entry. */
-  constructor(options: RingOptions, join: JoinOptions, onWritten: () => void) {
+  constructor(options: RingOptions, join: JoinOptions, onWritten: () => void, moves?: InstanceMoves) {
+    this.#moves = moves
     this.#onWritten = onWritten
     this.#options = options
     this.#join = join
@@ -129,7 +145,7 @@ export class Registration {
 
   /** Whether `leave` has been called. */
   get isLeaving(): boolean {
-    return this.#isLeaving
+    return this.#isLeaving || this.#movingOut !== undefined
   }
 
   /** Whether the registration has ended by leaving, failing or being closed. */
@@ -153,8 +169,9 @@ export class Registration {
     const outOfTime = () => detached(() => this.#outOfTime.abort())
     if (signal?.aborted) outOfTime()
     const stopListening = signal && whenAborted(signal, outOfTime)
-    if (!this.#isLeaving) void this.#leave(keepEntry)
-    await this.#leaving.promise.finally(stopListening)
+    if (this.#moves && !this.#isLeaving && !this.isOver) this.#movingOut ??= this.#moveOut(this.#moves, keepEntry)
+    else if (!this.isLeaving) void this.#leave(keepEntry)
+    await Promise.all([this.#movingOut, this.#leaving.promise]).finally(stopListening)
     if (forgetTokens) await this.#options.tokenStore?.remove()
     if (this.#hookFailure) throw this.#hookFailure
   }
@@ -173,7 +190,11 @@ export class Registration {
   close(): Promise<void> {
     this.#end(new RingError('CLOSED', `the ring ${this.#options.key} was closed`))
     detached(() => this.#outOfTime.abort())
-    return this.#tokenSaver?.close() ?? Promise.resolve()
+    return this.#closeFiles()
+  }
+
+  async #closeFiles(): Promise<void> {
+    await Promise.all([this.#tokenSaver?.close(), this.#moves?.close()])
   }
 
   async #start(): Promise<void> {
@@ -190,7 +211,8 @@ export class Registration {
     }
     const tokens = saved?.tokens ?? new Uint32Array(0)
     const cluster = hasRandomId || (isNamedAfterHost && tokens.length > 0) ? deaths?.marks?.cluster : undefined
-    if (cluster && !this.isOver) {
+    // A predecessor with data is removed by a move.
+    if (cluster && !this.#moves && !this.isOver) {
       this.#predecessors = new Predecessors(this.#options, this.#join, cluster, tokens, saved?.instance)
       const hasNewId = hasRandomId || saved?.instance !== instance.id
       if (hasNewId && cluster.sharesAddress()) await this.#predecessors.awaitVerdict(this.#outOfTime.signal)
@@ -209,6 +231,7 @@ export class Registration {
         this.#predecessors ? new Uint32Array(0) : tokens,
         this.#claim?.mark,
         this.#forgetter,
+        this.#moves,
       ),
       withOwnTombstones: (ring, stored) => {
         // Id conflicts are checked inside the edit, because a remote store may not have been read before the first
@@ -246,12 +269,45 @@ export class Registration {
     })
   }
 
-  async #leave(keepEntry: boolean | undefined): Promise<void> {
+  /** Rejects a pending join, and returns whether there was none. */
+  #endJoin(): boolean {
     const { instance, key } = this.#options
     const hadJoined = this.#joining.isSettled
-    this.#isLeaving = true
     this.#joining.reject(new RingError('NOT_JOINED', `${instance.id} left ${key} before its join completed`))
+    return hadJoined
+  }
+
+  async #getData(moves: InstanceMoves): Promise<void> {
+    try {
+      await moves.join({ show: (state) => this.request({ kind: 'set-state', state }) })
+      this.#joining.resolve()
+    } catch (error) {
+      if (this.#joining.isSettled) return
+      this.#joining.reject(error as Error)
+      await this.#leave(moves.isSeated)
+    }
+  }
+
+  /** If it rejects, an instance that had joined goes on running, since its process may have the only copy. */
+  async #moveOut(moves: InstanceMoves, isKept = this.#join.keepOnLeave ?? false): Promise<void> {
+    const hadJoined = this.#endJoin()
     if (hadJoined) await this.#run('onDrain')
+    const failure = await (isKept ? moves.stop() : moves.moveOut(this.#outOfTime.signal)).catch((error: Error) => error)
+    this.#movingOut = undefined
+    if (failure && hadJoined) {
+      this.#outOfTime = new AbortController()
+      throw this.#ended ?? failure
+    }
+    this.#isLeaving = true
+    await moves.dropSurplus().catch((error: RingError) => (this.#hookFailure ??= error))
+    if (!isKept) await moves.stop()
+    await this.#leave(moves.isSeated)
+    if (failure) throw failure
+  }
+
+  async #leave(keepEntry: boolean | undefined): Promise<void> {
+    this.#isLeaving = true
+    if (this.#endJoin() && !this.#moves) await this.#run('onDrain')
     this.#driver?.input(keepEntry === undefined ? { kind: 'leave' } : { kind: 'leave', keepEntry })
   }
 
@@ -304,7 +360,8 @@ export class Registration {
     const { instance, key } = this.#options
     switch (effect.kind) {
       case 'joined':
-        this.#joining.resolve()
+        if (!this.#moves) this.#joining.resolve()
+        else if (!this.isLeaving) void this.#getData(this.#moves)
         break
       case 'written':
         this.#heartbeats++
@@ -341,7 +398,7 @@ export class Registration {
         })
         break
       case 'tokens-lost':
-        if (this.#predecessors?.hasSwappedTokens) break
+        if (this.#predecessors?.hasSwappedTokens || this.#moves?.tokens) break
         this.#warn('this instance lost tokens to another instance', {
           count: effect.count,
           code: 'HEARSAY_RING_TOKENS_TAKEN',
@@ -379,7 +436,7 @@ export class Registration {
     this.#ended = error ?? new RingError('NOT_JOINED', `${this.#options.instance.id} left ${this.#options.key}`)
     this.#joining.reject(this.#ended)
     this.#requests.end(this.#ended)
-    const saved = this.#tokenSaver?.close() ?? Promise.resolve()
+    const saved = this.#closeFiles()
     if (error === undefined) void saved.then(() => this.#leaving.resolve())
     else this.#leaving.reject(error)
   }
@@ -409,17 +466,19 @@ function lifecyclerOf(
   savedTokens: Uint32Array,
   mark: number | undefined,
   forgetter: Forgetter,
+  moves: InstanceMoves | undefined,
 ): Lifecycler {
   const { instance, system = nodeSystem } = options
-  const { tokens: tokenCount = DEFAULT_TOKENS, state = 'ACTIVE' } = join
+  const { tokens: tokenCount = DEFAULT_TOKENS, state = moves?.hasKeys === false ? 'PENDING' : 'ACTIVE' } = join
   const stated = withSettings(mark === undefined ? instance.versions : withMark(instance.versions, mark), options)
   // Callers of replicas must be able to tell `keepOnLeave: false` from an instance that has made no choice.
   const versions =
     stated && join.keepOnLeave === false && asksForReplicas(options)
-      ? withKept(join.onLeaving ? stated : withNoData(stated), false, true)
+      ? withKept(join.onLeaving || moves ? stated : withNoData(stated), false, true)
       : stated
   const common = {
     ...join,
+    moves,
     instance: { ...instance, versions },
     tokenCount,
     heartbeatPeriodMs: heartbeatPeriodOf(options),

@@ -1,6 +1,8 @@
 /** The registrations that a member's `Ring` objects for one key share. */
 import type { Registration } from '../lifecycler/registration.ts'
+import type { RingMoves } from '../moves/ring-moves.ts'
 import type { RingInstanceOptions } from '../options/ring-options.ts'
+import type { PlacedCalls } from '../requests/placed.ts'
 
 /** The state of one instance id. Invariant: `instance` and `registration` are set together, by each join. */
 export interface InstanceSlot {
@@ -35,4 +37,6 @@ export interface RingHandles {
   /** The fields of the instance that were left to their defaults. A join takes them from the id's previous join. */
   readonly omitted: readonly ('zone' | 'address')[]
   readonly slots: InstanceSlots
+  /** Set if the member can move data, and call the replicas that a layout names. */
+  readonly handover?: (PlacedCalls & { moves(): RingMoves }) | undefined
 }

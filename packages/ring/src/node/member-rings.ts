@@ -33,12 +33,14 @@ import {
   optionsOfDefinition,
   type RingDefinition,
 } from '../options/ring-definition.ts'
-import type { NodeRingOptions, RingOptions, RingStore } from '../options/ring-options.ts'
+import { type NodeRingOptions, type RingOptions, type RingStore, ringLoggerOf } from '../options/ring-options.ts'
 import { partitionRingDesc } from '../partitions/merge-and-tombstones.ts'
 import { PartitionRing } from '../partitions/partition-ring.ts'
+import { nodeSystem, type RingSystem } from '../system.ts'
 import type { TokenStore } from '../tokens/tokens.ts'
 import type { RingHandles } from './instance-slots.ts'
 import { leaveRing } from './leave-within.ts'
+import { MemberMoves, type MemberMovesOptions } from './member-moves.ts'
 import { OwnedKeys, type RequestKey } from './owned-keys.ts'
 import { Ring } from './ring.ts'
 import { RingCache } from './ring-cache.ts'
@@ -77,6 +79,10 @@ export interface MemberRingsOptions extends Pick<WatchDeathsOptions, 'store' | '
     /** @internal */
     readonly phase: string
     /** @internal */
+    readonly hasOnlyOtherSeeds: boolean
+    /** @internal */
+    readonly hasJoined: boolean
+    /** @internal */
     readonly shutdown: MemberShutdown
     /** @internal */
     readonly asNode: NodeView
@@ -88,7 +94,12 @@ export interface MemberRingsOptions extends Pick<WatchDeathsOptions, 'store' | '
     | {
         send(member: string, body: never): Promise<void>
         /** @internal */
-        connectRings(ownsKey: (key: RequestKey) => boolean): RequestOwner
+        connectRings(
+          ownsKey: (key: RequestKey) => boolean,
+          handling: (key: RequestKey, handler: Promise<unknown> | undefined) => void,
+        ): RequestOwner
+        /** @internal */
+        readonly asNode: MemberMovesOptions['messaging']
         /** @internal */
         captureBody(body: unknown): unknown
       }
@@ -135,6 +146,7 @@ export class MemberRings {
   readonly #writesMarks: boolean
   readonly #deaths: MemberDeathWatch
   readonly #ownedKeys: OwnedKeys
+  readonly #moves: MemberMoves | undefined
   readonly #captureBody: RingOptions['captureBody']
   readonly #requestOwner: RequestOwner | undefined
   // Invariant: `#ownedKeys` has exactly these rings.
@@ -162,17 +174,31 @@ export class MemberRings {
     this.#deaths = deaths
     if (!node) for (const type of [ringDesc, partitionRingDesc, replicaDesc]) store.declare?.(type)
     const reading = { store: this.#store, deaths, system, logger: false as const }
+    const createReader = (key: string): Ring =>
+      new Ring({ ...reading, key, instance: { id: memberlist.name, address: memberlist.address } })
     this.#ownedKeys = new OwnedKeys({
       deaths,
       system,
       address: () => memberlist.address,
       receivesFor: (instance) => deaths.memberOf(instance) === memberlist.name,
       storedKeys: () => this.keys(),
-      createReader: (key) =>
-        new Ring({ ...reading, key, instance: { id: memberlist.name, address: memberlist.address } }),
+      holderOf: (key, id) => this.#moves?.find(key)?.holder(id),
+      createReader,
     })
+    if (messaging && writesMarks)
+      this.#moves = new MemberMoves({
+        memberlist,
+        messaging: messaging.asNode,
+        deaths,
+        system: (system ?? nodeSystem) as RingSystem,
+        logger: ringLoggerOf(options),
+        createReader,
+      })
     this.#captureBody = messaging?.captureBody
-    this.#requestOwner = messaging?.connectRings((key) => this.#ownedKeys.owns(key))
+    this.#requestOwner = messaging?.connectRings(
+      (key) => this.#ownedKeys.owns(key),
+      (key, handler) => 'instance' in key && this.#ownedKeys.holderOf(key)?.handling(handler),
+    )
     memberlist.shutdown.add({ leaveRings: ({ limit }) => this.#leave(limit), closeClients: () => this.close() })
     memberlist.asNode.provide({
       ring: this.get.bind(this),
@@ -206,7 +232,15 @@ export class MemberRings {
           return request(member, name, body, time, this.#ownedKeys.instanceKey(ring, instance, terms))
         })
       const full = { ...this.#withDefaults(key, options), ask, captureBody: this.#captureBody }
-      const handles = { hasDefaultId: omitsId(options), omitted: omittedIn(options), slots: this.#rings.slotsOf(key) }
+      const moves = this.#moves
+      const handover: RingHandles['handover'] = moves && {
+        moves: () => moves.of(key),
+        call: (placed) => moves.of(key).call(placed),
+        ask: (to, name, body, time) =>
+          request!(to.member, name, body, time, this.#ownedKeys.instanceKey(ring, to, to.terms)),
+      }
+      const slots = this.#rings.slotsOf(key)
+      const handles = { hasDefaultId: omitsId(options), omitted: omittedIn(options), slots, handover }
       const ring: Ring = new Ring(full, handles)
       return this.#ownedKeys.add(ring, full)
     })

@@ -41,6 +41,7 @@ import {
 import type { RingSystem } from '../system.ts'
 import type { TokenGenerator, TokenStore } from '../tokens/tokens.ts'
 import type { AskInstance } from './ask-instance.ts'
+import type { Handover } from './handover.ts'
 
 /** The store interface that a ring requires. `KvStore` from `@hearsay/kv` implements it. */
 export interface RingStore {
@@ -358,6 +359,12 @@ export interface JoinOptions {
    * none.
    */
   readonly onFlush?: ((signal: AbortSignal) => Promise<void> | void) | undefined
+  /**
+   * Moves the program's data with its replicas. `join`, `leave` and `forget` then resolve when the data is where the
+   * ring says, while calls continue. Every instance of the ring needs it. Default: data stays where it was written.
+   */
+  // biome-ignore lint/suspicious/noExplicitAny: the program's hooks determine the type of an item
+  readonly handover?: Handover<any> | undefined
   /** How long the entry remains LEAVING after the hooks have run. Default 0. */
   readonly finalSleepMs?: number | undefined
   /**
@@ -383,6 +390,9 @@ const milliseconds = must('a number of milliseconds', (value) => ((value ?? 0) a
 
 const joinChecks: Checks<JoinOptions> = {
   tokens: count(0, MAX_TOKENS),
+  handover: mustWithoutValue('an object with the functions read, write and drop', (value) =>
+    hasMethods(value, 'read', 'write', 'drop'),
+  ),
   state: oneOf('ACTIVE', 'JOINING', 'PENDING'),
   ...each(['observePeriodMs', 'finalSleepMs', 'joinAfterMs'], milliseconds),
   ...each(['signal', 'generator', 'onDrain', 'onLeaving', 'onFlush', 'keepOnLeave', 'lifecycler'], checkedLater),
@@ -396,7 +406,12 @@ export function checkJoinOptions(options: JoinOptions, instanceId: string): void
     keepOnLeave: flag,
     ...each(['onDrain', 'onLeaving', 'onFlush'], callable),
   })
-  const { lifecycler, state = 'ACTIVE', joinAfterMs } = options
+  const { lifecycler, state = 'ACTIVE', joinAfterMs, handover, tokens } = options
+  if (handover && (lifecycler === 'classic' || state !== 'ACTIVE' || tokens === 0))
+    throw invalidCall(
+      'ring.join()',
+      "with handover needs tokens, and takes no state and no lifecycler: 'classic'. It is ACTIVE once it has its data",
+    )
   if (lifecycler === 'classic' && state !== 'ACTIVE')
     throw invalidCall('ring.join()', "takes no state with lifecycler: 'classic', which ends ACTIVE: remove one of them")
   if (lifecycler !== 'classic' && joinAfterMs)

@@ -21,10 +21,11 @@ import { type ReplicaFailure, RingError } from '../errors.ts'
 import type { InstanceView } from '../lookup/instance-view.ts'
 import { type Operation, type OperationName, operationOf, operations } from '../lookup/operations.ts'
 import type { ReplicationSet } from '../lookup/replicas.ts'
-import type { RingKey, RingView } from '../lookup/ring-view.ts'
+import { type RingKey, type RingView, tokenOf } from '../lookup/ring-view.ts'
 import { type AskInstance, DEFAULT_TIMEOUT_MS, isMistake, READ_TERMS } from '../options/ask-instance.ts'
 import { sendBatch } from './batch.ts'
 import { futureReplicas, replicasOf } from './call-replicas.ts'
+import type { PlacedCalls, PlacedRequest, PlacedResponse, PlacedTarget } from './placed.ts'
 import { doUntilQuorum } from './quorum.ts'
 import { assertInstancesStay, assertZonesAreComplete } from './replica-conditions.ts'
 import { MonitoredCall, type ReplicaMonitor } from './replica-monitor.ts'
@@ -116,6 +117,8 @@ export interface ReplicaSource {
   ring(): SurveyedRing
   /** Returns the shard within a view of the ring, or the view itself. */
   select(view: RingView, hasReadOnly: boolean): RingView
+  /** Returns how to call the replicas if the ring has `handover`, whose layout then replaces `ring` and `select`. */
+  placed(): PlacedCalls | undefined
   readonly monitor: ReplicaMonitor
   readonly ask: AskInstance
   readonly captureBody: ((body: unknown) => unknown) | undefined
@@ -180,7 +183,9 @@ export function replicaRpc<Definition extends RequestDefinition>(
 /** The requests of one call. */
 class FanOut {
   readonly operation: Operation
-  readonly #ring: SurveyedRing
+  // Invariant: `#ring` is set unless `#placed` is.
+  readonly #placed: PlacedCalls | undefined
+  readonly #ring!: SurveyedRing
   /** The ring or shard in which the call needs a quorum. A call to one instance has none. */
   #view: RingView | undefined
   readonly #monitored: MonitoredCall
@@ -193,7 +198,8 @@ class FanOut {
   #isSettled = false
 
   constructor(source: ReplicaSource, definition: RequestDefinition, operation: Operation, options: CallOptions) {
-    this.#ring = source.ring()
+    this.#placed = source.placed()
+    if (!this.#placed) this.#ring = source.ring()
     this.#monitored = new MonitoredCall(source.monitor, definition.name)
     this.operation = operation
     this.#source = source
@@ -220,10 +226,12 @@ class FanOut {
   }
 
   quorum(key: RingKey, body: unknown): Promise<unknown[]> {
+    if (this.#placed) return this.#callPlaced({ tokens: [tokenOf(key)] }, this.#same(body)).then(this.#results)
     return this.#untilQuorum(replicasOf(this.#select(false), key, this.operation), body, key)
   }
 
   all(body: unknown): Promise<unknown[]> {
+    if (this.#placed) return this.#callPlaced({ tokens: undefined }, this.#same(body)).then(this.#results)
     const view = this.#select(true)
     const replicas = view.replicationSet(this.operation)
     if (replicas.maxUnavailableZones !== undefined) assertZonesAreComplete(view)
@@ -231,6 +239,8 @@ class FanOut {
   }
 
   instance(id: string, body: unknown): Promise<unknown> {
+    if (this.#placed)
+      return this.#callPlaced({ tokens: undefined, instance: id }, this.#same(body)).then(([only]) => only!.answer)
     const { whole } = this.#ring
     const instance = whole.instance(id)
     if (instance === undefined)
@@ -239,6 +249,12 @@ class FanOut {
   }
 
   batch(items: readonly unknown[], keys: readonly RingKey[]): Promise<void> {
+    if (this.#placed) {
+      // A replica may be sent its items after the call has settled, and the caller has reused the array.
+      const copy = [...items]
+      const itemsAt = (indexes: readonly number[]): unknown => this.#capture(indexes.map((index) => copy[index]))
+      return this.#callPlaced({ tokens: keys.map(tokenOf) }, itemsAt).then(() => {})
+    }
     const view = this.#select(false)
     const { operation } = this
     let unsent = items
@@ -263,6 +279,29 @@ class FanOut {
     unsent = []
     return sent
   }
+
+  /** Calls the replicas that a layout names. `bodyOf` returns the body for the keys with these indexes. */
+  #callPlaced(
+    keys: Pick<PlacedRequest, 'tokens' | 'instance'>,
+    bodyOf: (indexes: readonly number[]) => unknown,
+  ): Promise<PlacedResponse[]> {
+    const { name } = this.#definition
+    const { timeoutMs = DEFAULT_TIMEOUT_MS, headers } = this.#options
+    const { signal } = this.#requests
+    const send = (to: PlacedTarget, indexes: readonly number[], leftMs: number): Promise<unknown> => {
+      const body = bodyOf(indexes)
+      return this.#watch(to.id, body, () => this.#placed!.ask(to, name, body, { timeoutMs: leftMs, signal, headers }))
+    }
+    return this.#placed!.call({ ...keys, name, isRead: this.operation === operations.read, timeoutMs, signal, send })
+  }
+
+  #same(body: unknown): () => unknown {
+    const captured = this.#capture(body)
+    return () => captured
+  }
+
+  readonly #results = (responses: PlacedResponse[]): unknown[] =>
+    this.#options.withInstance ? responses : responses.map(({ answer }) => answer)
 
   /** Returns the ring or shard without its new instances. */
   #select(hasReadOnly: boolean): RingView {
@@ -306,16 +345,21 @@ class FanOut {
     return this.#source.captureBody ? this.#source.captureBody(body) : body
   }
 
-  async #ask(instance: InstanceView, body: unknown, counts = true): Promise<unknown> {
-    const request = this.#monitored.start(instance.id, body)
+  #ask(instance: InstanceView, body: unknown, counts = true): Promise<unknown> {
+    return this.#watch(instance.id, body, () => this.#send(instance, body, counts), counts)
+  }
+
+  /** Sends one request unless its replica is too slow, and records the outcome. */
+  async #watch(id: string, body: unknown, send: () => Promise<unknown>, counts = true): Promise<unknown> {
+    const request = this.#monitored.start(id, body)
     try {
-      this.#source.monitor.assertKeepsUp(instance.id)
-      const answer = await this.#definition.parseAnswer(await this.#send(instance, body, counts), instance.id)
+      this.#source.monitor.assertKeepsUp(id)
+      const answer = await this.#definition.parseAnswer(await send(), id)
       this.#monitored.succeeded(request)
       return answer
     } catch (error) {
       this.#monitored.failed(request, error)
-      if (counts) this.#failures.push({ instance: instance.id, error })
+      if (counts) this.#failures.push({ instance: id, error })
       throw error
     }
   }

@@ -276,6 +276,15 @@ export interface TokenStore {
   remove(): Promise<void>
   /** @internal Like `load`, but falls back on the tokens that were last saved in this place under another id. */
   loadOfAnyId?(): Promise<SavedTokens | undefined>
+  /** @internal The file in which an instance with `handover` remembers its data and its votes. */
+  readonly record?: RecordStore | undefined
+}
+
+/** @internal */
+export interface RecordStore {
+  load(): Promise<string | undefined>
+  /** Resolves when the text is on the disk. */
+  save(text: string): Promise<void>
 }
 
 /** The content of a tokens file. dskit's files have no instance id. */

@@ -1,0 +1,271 @@
+/** One instance's data in a ring with `handover`: which requests it accepts, and its part in the moves of all. */
+import { detached, droppable, messageOf } from '@hearsay/runtime/internal'
+import { RingError } from '../errors.ts'
+import { KeyRanges } from '../lookup/range-set.ts'
+import type { Handover } from '../options/handover.ts'
+import type { RecordStore } from '../tokens/tokens.ts'
+import { Cursors, Pull } from './copying.ts'
+import { isLater, isSameVersion, type Layout, MAX_SEATS, type Seat } from './layout.ts'
+import type { RingLink } from './link.ts'
+import { Placement } from './placement.ts'
+import type { InstanceCalls, InstanceRequest, InstanceResponse, PullOutcome, State } from './protocol.ts'
+import { formatRecord, type InstanceRecord } from './record.ts'
+import { NO_VOTE, voted } from './votes.ts'
+
+/** Appended to the version in a request for a key whose replica the receiver will no longer be. */
+export const OUTGOING = '.outgoing'
+/** How long the response to `pull` waits for the copies to end. */
+const PULL_WAIT_MS = 250
+
+type Calls = { [Op in keyof InstanceCalls]: (args: InstanceCalls[Op][0]) => Promise<InstanceCalls[Op][1]> }
+
+export class Holder {
+  // Invariants: `record.layout` is the link's. No response relies on a part of `record` that is not saved. `#work` runs
+  // copies and drops one at a time, in the order of their layouts.
+  readonly id: string
+  readonly record: InstanceRecord
+  /** Whether the instance has made sure that its volume is not an old copy. */
+  isChecked = false
+  /** Whether a request has been handled since the generation was last raised. */
+  hasServed = false
+  /** Set by a leave, after which nothing is kept for a later join. */
+  isLeaving = false
+  readonly #link: RingLink
+  readonly #hooks: Handover
+  readonly #file: RecordStore | undefined
+  readonly #cursors: Cursors
+  readonly #onClosed: () => void
+  #unsubscribe: (() => void) | undefined
+  /** The handlers that are running. */
+  readonly #running = new Set<Promise<unknown>>()
+  /** Aborts when the layout changes. */
+  #epoch = new AbortController()
+  #pull: { readonly pull: Pull; readonly absent: string; readonly outcome: Promise<PullOutcome> } | undefined
+  #work: Promise<unknown> = Promise.resolve()
+  #saving: Promise<void> = Promise.resolve()
+  #savedText: string | undefined
+  /** The keys that are being dropped, and whether the instance has gained some of them again meanwhile. */
+  #dropping = KeyRanges.none
+  #isDropInTheWay = false
+  #isClosed = false
+
+  constructor(
+    link: RingLink,
+    id: string,
+    hooks: Handover,
+    record: InstanceRecord,
+    file: RecordStore | undefined,
+    onClosed: () => void,
+  ) {
+    this.#onClosed = onClosed
+    this.id = id
+    this.record = record
+    this.#link = link
+    this.#hooks = hooks
+    this.#file = file
+    this.#cursors = new Cursors(link, hooks)
+  }
+
+  /** Follows the member's layout from now on. */
+  start(): void {
+    const link = this.#link
+    const { layout, filled } = this.record
+    if (layout) link.adopt(layout, filled?.lineage === layout.lineage)
+    this.#unsubscribe = link.onChange(() => this.#layoutChanged())
+    this.#layoutChanged()
+  }
+
+  get seat(): Seat | undefined {
+    return this.#link.placement?.seats.get(this.id)
+  }
+
+  /** Whether the instance has the data of its seat. */
+  get hasData(): boolean {
+    const { seat } = this
+    const { filled, layout } = this.record
+    return seat?.isLacking === false && filled?.lineage === layout?.lineage && filled?.since === seat.since
+  }
+
+  /** Whether a request for this instance may be handled. `terms` is the version of its caller's layout, if any. */
+  admits(terms: string | undefined): boolean {
+    const { layout, seal, isUnplaced } = this.record
+    if (!layout) return isUnplaced
+    // Such a caller places keys by the entries, which do not show a move.
+    if (!terms?.includes('.')) return this.#state === 'serving' && layout.move === null
+    const { version } = Placement.of(layout)
+    const isOutgoing = terms === version + OUTGOING
+    if (terms !== version && !isOutgoing) return false // mutant: fence-layout
+    if (seal === 'whole' || (seal === 'outgoing' && isOutgoing) || this.#isDropInTheWay) return false
+    return this.#state === 'serving' || this.#isFilling // mutant: empty-refuses
+  }
+
+  /** Called for each admitted request, with its handler's promise if that is asynchronous. */
+  handling(handler: Promise<unknown> | undefined): void {
+    this.hasServed = true
+    if (handler === undefined) return
+    this.#running.add(handler)
+    void handler.then(() => this.#running.delete(handler))
+  }
+
+  async answer({ op, version, layout: offered, args }: InstanceRequest): Promise<InstanceResponse> {
+    if (offered) this.#link.adopt(offered)
+    const { layout } = this.record
+    if (isSameVersion(layout, version)) {
+      const result = await this.#calls[op](args as never)
+      if (this.#isClosed) return { kind: 'absent' }
+      if (this.record.layout === layout) return { kind: 'done', result }
+    }
+    const own = this.record.layout
+    const isBehind = own !== null && own.lineage === version?.lineage && isLater(version, own)
+    return { kind: 'differs', layout: isBehind ? null : own }
+  }
+
+  /** Saves the record if it has changed. Saves run one at a time, and each writes the latest record. */
+  save(): Promise<void> {
+    const write = async (): Promise<void> => {
+      const text = formatRecord(this.record)
+      if (text !== this.#savedText && !this.#isClosed) await this.#file!.save(text)
+      this.#savedText = text
+    }
+    if (this.#file) this.#saving = droppable(this.#saving.then(write, write))
+    return this.#saving
+  }
+
+  /** Drops the keys that the instance has lost. Rejects with {@link RingError} HOOK_FAILED. */
+  dropSurplus(): Promise<void> {
+    return this.#inTurn(async () => {
+      const { record } = this
+      // An instance that was removed in its absence keeps its data until it has joined again.
+      if (record.layout?.move !== null || !(this.hasData || (this.isLeaving && !this.seat)) || record.mustSpread) return
+      const surplus = KeyRanges.ofBounds(record.held).without(Placement.of(record.layout).rangesOf(this.id))
+      if (surplus.isEmpty || this.#isClosed) return
+      this.#dropping = surplus
+      try {
+        await Promise.all([...this.#running, this.save()])
+        await detached(() => this.#hooks.drop(surplus))
+        record.held = [...KeyRanges.ofBounds(record.held).without(surplus).bounds]
+        this.#hold()
+      } catch (cause) {
+        const message = `${this.id} has not dropped the keys that it has lost in the ring ${this.#link.key}`
+        throw new RingError('HOOK_FAILED', `${message}: ${messageOf(cause)}`, { cause })
+      } finally {
+        this.#dropping = KeyRanges.none
+        this.#isDropInTheWay = false
+      }
+    })
+  }
+
+  /** Resolves when the last save has ended. */
+  close(): Promise<void> {
+    if (!this.#isClosed) this.#onClosed()
+    this.#isClosed = true
+    this.#unsubscribe?.()
+    this.#epoch.abort()
+    this.#cursors.closeAll()
+    return this.#saving.catch(() => {})
+  }
+
+  get #state(): State {
+    return this.hasData ? (this.isChecked ? 'serving' : 'starting') : 'empty'
+  }
+
+  /** Whether the layout's move copies all of this instance's keys to it. It then receives their writes. */
+  get #isFilling(): boolean {
+    const move = this.record.layout?.move
+    return move?.id === this.id && (move.kind === 'join' || move.kind === 'refill')
+  }
+
+  #layoutChanged(): void {
+    const { record } = this
+    const [before, layout] = [record.layout, this.#link.layout ?? null]
+    record.layout = layout
+    if (!isSameVersion(before, layout)) Object.assign(record, { vote: NO_VOTE, seal: 'none' })
+    if (layout && record.isUnplaced) {
+      record.isUnplaced = false
+      record.mustSpread = true
+      record.held = [...KeyRanges.all.bounds]
+      if (this.seat?.since === 0) record.filled = { lineage: layout.lineage, since: 0 }
+    } else if (before && record.filled?.lineage === before.lineage && layout?.lineage !== before.lineage) {
+      // Fewer instances than a quorum have acknowledged nothing, unless they are all that is left of a larger ring.
+      record.mustSpread ||= before.epoch > 0 || before.seats.length >= Placement.of(before).quorum
+      record.filled = null
+    }
+    this.#epoch.abort()
+    this.#epoch = new AbortController()
+    this.#pull = undefined
+    this.#cursors.closeAll()
+    this.#hold()
+    this.#isDropInTheWay = this.#link.placement?.rangesOf(this.id).overlaps(this.#dropping) ?? false
+    // The instance's own routine repeats and reports a drop that fails.
+    void droppable(this.dropSurplus())
+  }
+
+  #hold(): void {
+    const own = this.#link.placement?.rangesOf(this.id) ?? KeyRanges.none
+    this.record.held = [...KeyRanges.ofBounds(this.record.held).union(own).bounds]
+  }
+
+  #inTurn<Result>(task: () => Promise<Result>): Promise<Result> {
+    const result = this.#work.then(task)
+    this.#work = result.catch(() => {})
+    return result
+  }
+
+  async #copyAll(pull: Pull, layout: Layout, absent: readonly string[]): Promise<PullOutcome> {
+    const outcome = await pull.run(absent)
+    if (outcome.outcome !== 'done' || this.record.layout !== layout) return outcome
+    if (this.#isFilling) {
+      this.record.filled = { lineage: layout.lineage, since: this.seat!.since }
+      this.isChecked = true
+    }
+    this.hasServed = true
+    return outcome
+  }
+
+  readonly #calls: Calls = {
+    hello: async ({ from, generation }) => {
+      const known = new Map(this.record.generations)
+      const before = known.get(from!) ?? 0
+      if (from !== undefined && generation! > before) {
+        known.delete(from)
+        this.record.generations = [...known.set(from, generation!)].slice(-MAX_SEATS)
+        await this.save()
+      }
+      return { state: this.#state, generation: before }
+    },
+    vote: async (request) => {
+      const vote = voted(this.record.vote, request)
+      this.record.vote = vote
+      await this.save()
+      return { ...vote, hasData: this.record.filled !== null }
+    },
+    pull: async ({ absent }) => {
+      const layout = this.record.layout!
+      if (!this.hasData && !this.#isFilling) return { outcome: 'empty', items: 0, bytes: 0 }
+      const pull = this.#pull?.pull ?? new Pull(this.#link, this.#hooks, layout, this.id, this.#epoch.signal)
+      if (this.#pull?.absent !== String(absent))
+        this.#pull = { pull, absent: String(absent), outcome: this.#inTurn(() => this.#copyAll(pull, layout, absent)) }
+      const ended = new AbortController()
+      const isRunning = this.#link.pause(PULL_WAIT_MS, ended.signal).then((): PullOutcome => ({ outcome: 'running' }))
+      const outcome = await Promise.race([this.#pull.outcome, isRunning]).finally(() => ended.abort())
+      if (outcome.outcome === 'done') await this.save()
+      return { ...outcome, ...pull.progress }
+    },
+    read: async (request) => {
+      if (this.#state === 'empty') return 'empty'
+      if (this.#state === 'starting') throw new RingError('MOVE_FAILED', `${this.id} is starting`)
+      // A write of an earlier layout is not sent to the reader, so it has to be among the items.
+      if (request.bounds) await Promise.all([...this.#running, this.save()]) // mutant: drain-source
+      return this.#cursors.read(request)
+    },
+    seal: async ({ isWhole }) => {
+      if (this.record.seal !== 'whole') this.record.seal = isWhole ? 'whole' : 'outgoing'
+      await this.save()
+      return null
+    },
+    settle: async () => {
+      await Promise.all([this.#work, this.save()])
+      return null
+    },
+  }
+}

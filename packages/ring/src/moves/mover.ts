@@ -1,0 +1,310 @@
+/** Runs one move: takes the turn, has the data copied, stops the replaced replicas, and commits. */
+import { codeOf, shown } from '@hearsay/runtime/internal'
+import { RingError } from '../errors.ts'
+import { handoverIn } from '../instances/marks.ts'
+import { afterStep, checkedLayout, type Layout, type Move, type MoveKind, type Seat, type Step } from './layout.ts'
+import { CONTROL_TIMEOUT_MS, Outdated, type RingLink } from './link.ts'
+import { Placement } from './placement.ts'
+import { copiesOf, missingSources } from './plan.ts'
+import type { Progress } from './protocol.ts'
+import { decide } from './votes.ts'
+
+/** Interval at which a move checks whether it can go on, unless the layout changes earlier. */
+const POLL_MS = 250
+/** Pause after a turn that was given up for lack of sources, in which other moves can take theirs. */
+const BLOCKED_PAUSE_MS = 1000
+/** How long a finished move waits for the other instances to drop what they have lost. */
+const SETTLE_TIMEOUT_MS = 5000
+/** Maximum number of instances in an error message. */
+const MAX_NAMED = 10
+
+export interface MoveRequest {
+  readonly kind: MoveKind
+  readonly id: string
+  /** The place of an instance that joins or refills. */
+  readonly seat?: Omit<Seat, 'since' | 'isLacking'> | undefined
+  readonly acceptsLoss?: boolean | undefined
+  /** Whether the move is still needed in a layout. It ends without an error when it is not. */
+  isNeeded(layout: Layout): boolean
+  /** Called when the move has the turn. */
+  onTurn?(): void
+  /** How long the move may go without progress, its own or that of the move ahead of it. */
+  readonly stallMs: number
+  /** How long it waits for instances that it lacks. Default: `stallMs`. */
+  readonly blockedMs?: number | undefined
+  readonly signal?: AbortSignal | undefined
+}
+
+/** The move cannot go on without these instances. */
+class Blocked extends Error {
+  readonly missing: readonly string[]
+
+  constructor(missing: readonly string[]) {
+    super()
+    this.missing = [...new Set(missing)].sort()
+  }
+}
+
+/**
+ * Resolves with whether this call has committed the move. Rejects with {@link RingError} MOVE_FAILED, MOVE_BLOCKED or
+ * MOVE_UNSUPPORTED, after which the ring is as it was.
+ */
+export async function runMove(link: RingLink, request: MoveRequest): Promise<boolean> {
+  const mover = new Mover(link, request)
+  link.driving.set(mover.move.run, { items: 0, bytes: 0 })
+  try {
+    return await mover.run()
+  } finally {
+    link.driving.delete(mover.move.run)
+    if (link.layout?.move?.run === mover.move.run) await mover.abort(link.layout)
+  }
+}
+
+/** Aborts the layout's move if its driver has stopped running it. Resolves with the progress of one that runs. */
+export async function checkMove(link: RingLink, layout: Layout): Promise<Progress | undefined> {
+  const { driver, run } = layout.move!
+  const progress = link.host.isLive(driver) ? await link.callMember(driver, 'driving', { run }).catch(() => {}) : null
+  if (progress === null) {
+    await decide(link, layout, { kind: 'abort', stamp: link.randomId() })
+    if (link.layout !== layout) void announce(link, 'hello')
+  }
+  return progress ?? undefined
+}
+
+/** Tells the layout to every running instance. Resolves with the ids of those that have it. */
+async function announce(link: RingLink, op: 'hello' | 'settle'): Promise<string[]> {
+  const { layout, host } = link
+  const entries = host.view().instances.filter(({ versions }) => handoverIn(versions) !== undefined)
+  const ids = [...new Set([...entries, ...(layout?.seats ?? [])].map(({ id }) => id))]
+  const time = { timeoutMs: op === 'settle' ? SETTLE_TIMEOUT_MS : CONTROL_TIMEOUT_MS }
+  const tell = (id: string): Promise<boolean> =>
+    link.call(id, op, {}, layout, time).then(
+      () => true,
+      (error: unknown) => error instanceof Outdated,
+    )
+  const results = await Promise.all(ids.map(tell))
+  return ids.filter((_, at) => results[at])
+}
+
+class Mover {
+  readonly move: Move
+  readonly #link: RingLink
+  readonly #request: MoveRequest
+  #progressAtMs: number
+  /** Since when the move has lacked instances. Copying the same keys again is no progress then. */
+  #blocked: { readonly sinceMs: number; readonly missing: readonly string[] } | undefined
+  /** The stamp of the commit that was proposed last, which another proposer may complete. */
+  #commit: { readonly stamp: number; readonly epoch: number } | undefined
+
+  constructor(link: RingLink, request: MoveRequest) {
+    const { kind, id, acceptsLoss = false } = request
+    this.#link = link
+    this.#request = request
+    this.#progressAtMs = link.host.system.now()
+    this.move = { kind, id, acceptsLoss, driver: link.host.name, run: link.randomId() }
+  }
+
+  async run(): Promise<boolean> {
+    const link = this.#link
+    const { isNeeded, signal } = this.#request
+    for (let { layout } = link; layout; { layout } = link) {
+      const isOwn = layout.move?.run === this.move.run
+      const isCommitted = layout.stamp === this.#commit?.stamp && layout.epoch === this.#commit.epoch
+      if (isCommitted || (!isOwn && !isNeeded(layout))) return this.#finish()
+      this.#assertMayGoOn()
+      try {
+        if (isOwn) await this.#carryOut(layout)
+        else if (layout.move) await this.#awaitTurn(layout)
+        else await this.#begin(layout)
+      } catch (error) {
+        if (error instanceof Outdated) continue
+        if (!(error instanceof Blocked)) throw error
+        this.#blocked = { sinceMs: this.#blocked?.sinceMs ?? link.host.system.now(), missing: error.missing }
+        if (isOwn) await this.abort(layout)
+        if (link.layout === layout || isOwn) this.#assertMayGoOn()
+        await link.pause(isOwn ? BLOCKED_PAUSE_MS : POLL_MS, signal)
+        // Those that are missing may have left since.
+        await link.refresh()
+      }
+    }
+    return false
+  }
+
+  async abort(layout: Layout): Promise<void> {
+    await decide(this.#link, layout, { kind: 'abort', stamp: this.#link.randomId() }, this.move.acceptsLoss)
+    if (this.#link.layout === layout) return
+    this.#link.counters.movesAborted++
+    await announce(this.#link, 'hello')
+  }
+
+  /** The decision must outlive this member, which may be about to exit, and whose vote it may otherwise depend on. */
+  async #finish(): Promise<boolean> {
+    const link = this.#link
+    if (this.#commit === undefined) return false
+    for (;;) {
+      const told = await announce(link, 'settle')
+      const running = link.layout?.seats.filter(({ id }) => link.routeTo(id) !== undefined) ?? []
+      if (running.length === 0 || running.some(({ id }) => told.includes(id))) break
+      this.#assertMayGoOn()
+      await link.pause(POLL_MS, this.#request.signal)
+    }
+    link.counters.movesCompleted++
+    return true
+  }
+
+  async #begin(layout: Layout): Promise<void> {
+    const link = this.#link
+    const { seat } = this.#request
+    this.#assertAllHaveHooks()
+    const full = seat ? { ...seat, since: 0, isLacking: true } : null
+    const step: Step = { kind: 'begin', move: this.move, seat: full, stamp: link.randomId() }
+    const copies = copiesOf(Placement.of(checkedLayout(afterStep(layout, step))))
+    const missing = copies.flatMap((copy) => missingSources(copy, (id) => link.routeTo(id) !== undefined))
+    // A move that cannot finish would only keep the others from their turn.
+    if (missing.length > 0 && !this.move.acceptsLoss) throw new Blocked(missing)
+    await this.#decide(layout, step)
+  }
+
+  async #decide(layout: Layout, step: Step): Promise<void> {
+    const silent = await decide(this.#link, layout, step, this.move.acceptsLoss)
+    if (silent.length > 0) throw new Blocked(silent)
+  }
+
+  async #awaitTurn(layout: Layout): Promise<void> {
+    const link = this.#link
+    // That move has its own limit.
+    if (await checkMove(link, layout)) this.#progressed()
+    else if (this.move.acceptsLoss) await this.#decide(layout, { kind: 'abort', stamp: link.randomId() })
+    if (link.layout !== layout) return
+    await link.pause(POLL_MS, this.#request.signal)
+    if (link.layout === layout) await link.refresh()
+  }
+
+  async #carryOut(layout: Layout): Promise<void> {
+    const placement = Placement.of(layout)
+    this.#request.onTurn?.()
+    void announce(this.#link, 'hello')
+    const absent = await this.#copy(placement)
+    await this.#seal(placement) // mutant: release-before-commit
+    this.#commit = { stamp: this.#link.randomId(), epoch: layout.epoch + 1 }
+    await this.#decide(layout, { kind: 'commit', absent, stamp: this.#commit.stamp })
+  }
+
+  /** Resolves with the instances that should have copied keys, and are stopped or empty. They refill later. */
+  async #copy(placement: Placement): Promise<string[]> {
+    const absent: string[] = []
+    const progress = new Map<string, Progress>()
+    for (;;) {
+      const copies = copiesOf(placement, absent)
+      const isPresent = (id: string): boolean => !absent.includes(id)
+      const stranded = placement.groups.flatMap(({ current, future }) =>
+        future.some(isPresent) ? [] : [...current, ...future],
+      )
+      if (stranded.length > 0 && !this.move.acceptsLoss) throw new Blocked(stranded)
+      const targets = [...new Set(copies.map(({ target }) => target))].filter(isPresent)
+      const results = await Promise.all(targets.map((id) => this.#pull(placement.layout, id, [...absent], progress)))
+      if (results.every(Boolean)) return absent
+      absent.push(...targets.filter((_, at) => !results[at]))
+      if (this.#request.seat) throw new Blocked(absent)
+    }
+  }
+
+  /** Resolves with true when an instance has made its copies, and with false if it cannot. */
+  async #pull(layout: Layout, id: string, absent: string[], progress: Map<string, Progress>): Promise<boolean> {
+    const link = this.#link
+    for (;;) {
+      if (link.layout !== layout || !link.driving.has(this.move.run)) throw new Outdated()
+      this.#assertMayGoOn()
+      const status = await link.call(id, 'pull', { absent }, layout).catch((error: unknown) => {
+        if (error instanceof Outdated) throw error
+        return codeOf(error) === 'INSTANCE_UNREACHABLE' ? 'stopped' : 'silent'
+      })
+      if (status === 'stopped') return false
+      if (status === 'silent') {
+        await link.pause(POLL_MS, this.#request.signal)
+        continue
+      }
+      if (status.bytes > (progress.get(id)?.bytes ?? 0)) this.#progressAtMs = link.host.system.now()
+      progress.set(id, status)
+      const sum = (name: keyof Progress): number => [...progress.values()].reduce((all, each) => all + each[name], 0)
+      if (link.driving.has(this.move.run)) link.driving.set(this.move.run, { items: sum('items'), bytes: sum('bytes') })
+      if (status.outcome === 'blocked') throw new Blocked(status.missing)
+      if (status.outcome === 'failed') throw this.#error('MOVE_FAILED', `${status.reason}. Fix the hook, and try again`)
+      if (status.outcome !== 'running') return status.outcome === 'done'
+    }
+  }
+
+  /**
+   * Keeps a caller with this layout from reading a key without the writes of the next. Either the replaced replica
+   * stops serving it, or so many others stop that no quorum is left.
+   */
+  async #seal(placement: Placement): Promise<void> {
+    const { layout, groups } = placement
+    const seal = async (ids: readonly string[], isWhole: boolean): Promise<string[]> => {
+      const unique = [...new Set(ids)]
+      const results = await Promise.allSettled(unique.map((id) => this.#link.call(id, 'seal', { isWhole }, layout)))
+      return unique.filter((_, at) => results[at]!.status === 'fulfilled')
+    }
+    const sealed = await seal(
+      groups.flatMap(({ outgoing }) => outgoing ?? []),
+      false,
+    )
+    const open = groups.filter(({ outgoing }) => outgoing !== undefined && !sealed.includes(outgoing))
+    const stopped = await seal(
+      open.flatMap(({ current, outgoing }) => current.filter((id) => id !== outgoing)), // mutant: seal-survivors
+      true,
+    )
+    if (this.#link.layout !== layout) throw new Outdated()
+    const missing = open.flatMap(({ current }) => {
+      const others = current.filter((id) => !stopped.includes(id))
+      return others.length >= placement.quorum ? others : []
+    })
+    if (missing.length > 0 && !this.move.acceptsLoss) throw new Blocked(missing)
+  }
+
+  #progressed(): void {
+    this.#progressAtMs = this.#link.host.system.now()
+    this.#blocked = undefined
+  }
+
+  #assertMayGoOn(): void {
+    const { stallMs, blockedMs = stallMs, signal } = this.#request
+    if (signal?.aborted) throw this.#error('MOVE_FAILED', 'its time has run out. Allow it more time')
+    const now = this.#link.host.system.now()
+    // A copy that is under way gets its chance, even if earlier ones lacked instances.
+    const isBlocked =
+      this.#blocked && this.#link.layout?.move?.run !== this.move.run && now - this.#blocked.sinceMs >= blockedMs
+    if (!isBlocked && now - this.#progressAtMs < stallMs) return
+    if (this.#blocked === undefined)
+      throw this.#error(
+        'MOVE_FAILED',
+        `it has made no progress for ${stallMs / 1000} s. Check the hooks and the network`,
+      )
+    const missing = this.#blocked.missing.slice(0, MAX_NAMED).join(', ')
+    throw this.#error(
+      'MOVE_BLOCKED',
+      `it needs instances that are stopped, unreachable or empty (${missing}). Start them, or give up their data with ring.forget(id, { acceptLoss: true })`,
+    )
+  }
+
+  /** Their callers place keys by the entries, and so would read a replica that has dropped its data. */
+  #assertAllHaveHooks(): void {
+    const { instances } = this.#link.host.view()
+    const other = instances.find(
+      ({ id, tokens, versions }) => tokens.length > 0 && handoverIn(versions) === undefined && id !== this.move.id,
+    )
+    if (other) throw unsupported(this.#link.key, other.id)
+  }
+
+  #error(code: 'MOVE_FAILED' | 'MOVE_BLOCKED', reason: string): RingError {
+    const { kind, id } = this.move
+    const subject = `the data of ${shown(id)} was not moved ${kind === 'leave' ? 'out of' : 'into'} the ring`
+    return new RingError(code, `${subject} ${this.#link.key}, because ${reason}`)
+  }
+}
+
+export const unsupported = (key: string, id: string): RingError =>
+  new RingError(
+    'MOVE_UNSUPPORTED',
+    `no data can move in the ring ${key} while its instance ${shown(id)} has no handover hooks. Restart that instance with the option handover, or forget it`,
+  )

@@ -1,0 +1,175 @@
+/** One member's part in one ring with `handover`: as a caller, as a witness of its founding, and for its instances. */
+import { shown, stringOf } from '@hearsay/runtime/internal'
+import { RingError } from '../errors.ts'
+import { handoverIn, lineageIn, NO_DATA } from '../instances/marks.ts'
+import {
+  DEFAULT_HEARTBEAT_TIMEOUT_MS,
+  DEFAULT_REPLICATION_FACTOR,
+  FORGET_AFTER_TIMEOUTS,
+} from '../instances/stated-settings.ts'
+import type { RingView } from '../lookup/ring-view.ts'
+import type { JoinOptions, RingOptions } from '../options/ring-options.ts'
+import type { PlacedRequest, PlacedResponse } from '../requests/placed.ts'
+import { Witness } from './founding.ts'
+import { Holder } from './holder.ts'
+import { FORGET_STALL_MS, MovingInstance } from './instance.ts'
+import { type MoveKind, seatOf } from './layout.ts'
+import { type MoveCounters, type MovesHost, RingLink } from './link.ts'
+import { runMove } from './mover.ts'
+import { PlacedCall } from './placed-call.ts'
+import type { InstanceRequest, MemberCalls, MemberRequest } from './protocol.ts'
+import { type InstanceRecord, newRecord, parseRecord } from './record.ts'
+
+/** The result of `Ring.moveStatus`. */
+export interface MoveStatus {
+  /** The move that has the turn, if any. */
+  readonly move?: {
+    /**
+     * `refill` copies the keys of an instance that has lost its data, and `spread` the data of one that had no place.
+     */
+    readonly kind: MoveKind
+    readonly instance: string
+    /** The member that runs the move. */
+    readonly member: string
+    /** What has been copied so far, or `undefined` if that member does not respond. */
+    readonly progress: { readonly items: number; readonly bytes: number } | undefined
+  }
+  /** The running instances that wait for their turn to join or to refill. */
+  readonly waiting: readonly string[]
+  /** The instances that have keys, and are stopped or lack their data. */
+  readonly unavailable: readonly string[]
+}
+
+export class RingMoves {
+  readonly #link: RingLink
+  readonly #witness = new Witness()
+  readonly #holders = new Map<string, Holder>()
+  readonly #placedViews = new WeakMap<RingView, boolean>()
+
+  constructor(key: string, host: MovesHost) {
+    this.#link = new RingLink(key, host, this.#holders)
+  }
+
+  get counters(): Readonly<MoveCounters> {
+    return this.#link.counters
+  }
+
+  /** Returns the data of an instance that this member runs with `handover`. */
+  holder(id: string): Holder | undefined {
+    return this.#holders.get(id)
+  }
+
+  /** Whether a layout places the ring's keys. Until all instances of an older ring have the hooks, the entries do. */
+  isPlaced(view: RingView): boolean {
+    if (!this.#placedViews.has(view)) {
+      const entries = view.instances.filter(({ tokens }) => tokens.length > 0)
+      const isNew = entries.length > 0 && entries.every(({ versions }) => handoverIn(versions) === NO_DATA)
+      this.#placedViews.set(view, isNew || entries.some(({ versions }) => lineageIn(versions) !== undefined))
+    }
+    return this.#placedViews.get(view)!
+  }
+
+  call(request: PlacedRequest): Promise<PlacedResponse[]> {
+    return new PlacedCall(this.#link, request).run()
+  }
+
+  /** Reads the record of an instance's previous process. A damaged one counts as a new volume. */
+  async load({ tokenStore, instance }: RingOptions): Promise<InstanceRecord | undefined> {
+    const text = await tokenStore?.record?.load()
+    try {
+      return text === undefined ? undefined : parseRecord(text)
+    } catch (error) {
+      const fields = { ring: this.#link.key, instance: instance.id, why: stringOf(error) }
+      this.#link.host.logger.warn("the instance's record is corrupt, so it copies its data again", {
+        ...fields,
+        code: 'HEARSAY_RING_RECORD_DAMAGED',
+      })
+      return undefined
+    }
+  }
+
+  /** Creates the instance, which answers requests from now on. Its registration joins and closes it. */
+  open(options: RingOptions, { handover, keepOnLeave = false }: JoinOptions, saved: InstanceRecord | undefined) {
+    const { instance, tokenStore, hasRandomId, heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS } = options
+    const { replicationFactor = DEFAULT_REPLICATION_FACTOR, zoneAwareness = false } = options
+    const { id, zone = '' } = instance
+    const link = this.#link
+    const file = hasRandomId ? undefined : tokenStore?.record
+    const record = (file && saved) ?? newRecord()
+    const seat = record.layout && seatOf(record.layout, id)
+    if (seat && seat.zone !== zone)
+      throw new RingError(
+        'OPTION_INVALID',
+        `zone: ${shown(id)} has its keys in the zone ${shown(seat.zone)} of the ring ${link.key}. Join with that zone, and leave with keepEntry: false first`,
+      )
+    // The only instance of a ring has whatever is left of its data.
+    const isSole = Boolean(seat) && record.layout!.seats.length === 1
+    if (!(keepOnLeave && record.isKept) && !isSole) Object.assign(record, { filled: null, isUnplaced: false }) // mutant: empty-unless-kept
+    const previous = link.host.view().instance(id)
+    if (
+      keepOnLeave &&
+      !record.layout &&
+      !link.layout &&
+      previous?.tokens.length &&
+      handoverIn(previous.versions) === undefined
+    )
+      record.isUnplaced = true
+    record.isKept = keepOnLeave
+    const holder = new Holder(link, id, handover!, record, file, () => this.#holders.delete(id))
+    this.#holders.set(id, holder)
+    holder.start()
+    const forgetAfterMs = options.autoForgetSparesData ? undefined : options.autoForgetAfterMs
+    return new MovingInstance(link, holder, {
+      replicationFactor,
+      zoneAwareness,
+      zone,
+      canReturn: file !== undefined || keepOnLeave,
+      forgetAfterMs: forgetAfterMs ?? FORGET_AFTER_TIMEOUTS * heartbeatTimeoutMs,
+    })
+  }
+
+  /** Moves the keys of a stopped instance to others. Resolves with whether it had any. */
+  async forget(id: string, acceptsLoss: boolean): Promise<boolean> {
+    const link = this.#link
+    await link.refresh()
+    const isNeeded = (): boolean => link.layout !== undefined && seatOf(link.layout, id) !== undefined
+    const entry = link.host.view().instance(id)
+    const lineage = entry && lineageIn(entry.versions)
+    if (lineage !== undefined && link.layout === undefined && !acceptsLoss)
+      throw new RingError(
+        'MOVE_BLOCKED',
+        `${shown(id)} was not forgotten, because no instance of the ring ${link.key} is running that could take its keys. Start them, or give up its data with acceptLoss: true`,
+      )
+    if (!isNeeded()) return false
+    await runMove(link, { kind: 'leave', id, acceptsLoss, isNeeded, stallMs: FORGET_STALL_MS })
+    return true
+  }
+
+  async status(): Promise<MoveStatus> {
+    const link = this.#link
+    await link.refresh()
+    const { move, seats = [] } = link.layout ?? {}
+    const isWaiting = (id: string): boolean => id !== move?.id && link.routeTo(id) !== undefined
+    const entries = link.host.view().instances
+    const empty = entries.filter(({ versions }) => handoverIn(versions) === NO_DATA).map(({ id }) => id)
+    const unavailable = seats.filter(({ id, isLacking }) => isLacking || empty.includes(id) || !link.routeTo(id))
+    const status = {
+      waiting: empty.filter(isWaiting),
+      unavailable: unavailable.map(({ id }) => id).filter((id) => move?.kind !== 'join' || id !== move.id),
+    }
+    if (!move) return status
+    const progress = await link.callMember(move.driver, 'driving', { run: move.run }).catch(() => null)
+    return {
+      ...status,
+      move: { kind: move.kind, instance: move.id, member: move.driver, progress: progress ?? undefined },
+    }
+  }
+
+  /** Answers a request of `MOVES_REQUEST`. */
+  answer(request: InstanceRequest | MemberRequest): unknown {
+    const link = this.#link
+    if ('to' in request) return this.#holders.get(request.to)?.answer(request) ?? { kind: 'absent' }
+    if (request.op === 'found') return this.#witness.answer(link, request.args as MemberCalls['found'][0])
+    return link.driving.get((request.args as MemberCalls['driving'][0]).run) ?? null
+  }
+}

@@ -1,0 +1,79 @@
+/** Connects the moves of a member's rings to its memberlist and its messaging. */
+import type { ProblemLogger } from '@hearsay/runtime'
+import { runsHearsay } from '@hearsay/runtime/internal'
+import { RingError } from '../errors.ts'
+import type { MemberDeathWatch, WatchDeathsOptions } from '../members/watch-deaths.ts'
+import type { MovesHost } from '../moves/link.ts'
+import { type InstanceRequest, type MemberRequest, MOVES_REQUEST } from '../moves/protocol.ts'
+import { RingMoves } from '../moves/ring-moves.ts'
+import type { RequestTime } from '../options/ask-instance.ts'
+import type { RingSystem } from '../system.ts'
+import type { Ring } from './ring.ts'
+
+/** Maximum number of rings for which a member answers without having opened them. */
+export const MAX_WITNESSED_RINGS = 1024
+
+export interface MemberMovesOptions {
+  readonly memberlist: WatchDeathsOptions['memberlist'] & {
+    readonly hasOnlyOtherSeeds: boolean
+    readonly hasJoined: boolean
+  }
+  readonly messaging: {
+    handle(name: string, handler: (body: never) => unknown): unknown
+    request(member: string, name: string, body: unknown, time: RequestTime): Promise<unknown>
+  }
+  readonly deaths: MemberDeathWatch
+  readonly system: RingSystem
+  readonly logger: Pick<ProblemLogger, 'warn'>
+  /** Creates a ring that is only used for lookups and for removing entries. */
+  createReader(key: string): Ring
+}
+
+export class MemberMoves {
+  readonly #options: MemberMovesOptions
+  readonly #rings = new Map<string, RingMoves>()
+
+  constructor(options: MemberMovesOptions) {
+    this.#options = options
+    options.messaging.handle(MOVES_REQUEST, (request: InstanceRequest | MemberRequest) => {
+      if (!this.#rings.has(request.ring) && this.#rings.size >= MAX_WITNESSED_RINGS)
+        throw new RingError('MOVE_FAILED', `this member already takes part in ${MAX_WITNESSED_RINGS} rings`)
+      return this.of(request.ring).answer(request)
+    })
+  }
+
+  find(key: string): RingMoves | undefined {
+    return this.#rings.get(key)
+  }
+
+  of(key: string): RingMoves {
+    if (!this.#rings.has(key)) this.#rings.set(key, new RingMoves(key, this.#hostOf(key)))
+    return this.#rings.get(key)!
+  }
+
+  #hostOf(key: string): MovesHost {
+    const { memberlist, messaging, deaths, system, logger, createReader } = this.#options
+    const reader = createReader(key)
+    const cluster = deaths.marks!.cluster!
+    const live = () => memberlist.members().filter(({ status }) => status === 'alive' || status === 'suspect')
+    return {
+      name: memberlist.name,
+      system,
+      logger,
+      view: () => reader.view(),
+      isDead: (instance) => deaths.isDead(instance),
+      memberOf: (instance) => (deaths.isDead(instance) ? undefined : deaths.hearsayMemberOf(instance)),
+      isLive: (member) => cluster.member(member)?.isLive ?? false,
+      isAddressInUse: (address) => live().some((member) => member.address === address),
+      members: () =>
+        live()
+          .filter(({ incarnation }) => runsHearsay(incarnation))
+          .sort((a, b) => a.incarnation - b.incarnation || (a.name < b.name ? -1 : 1))
+          .map(({ name }) => name),
+      isUnjoined: () => memberlist.hasOnlyOtherSeeds && !memberlist.hasJoined,
+      request: (member, body, time) => messaging.request(member, MOVES_REQUEST, body, time),
+      watch: (onChange) => cluster.watch(key, onChange),
+      removeEntry: (id) => reader.removeEntry(id),
+    }
+  }
+}
