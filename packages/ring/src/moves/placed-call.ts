@@ -98,11 +98,12 @@ export class PlacedCall {
   /** Whether enough of an item's current replicas, and for a write of its future ones, pass a test. */
   #hasQuorum({ current, future }: Replicas, passes: (id: string) => boolean): boolean {
     const { seats, quorum } = this.#placement!
-    if (this.#request.instance !== undefined) return passes(current[0]!)
+    const { instance, isRead } = this.#request
+    if (instance !== undefined) return passes(instance) && (!isRead || seats.get(instance)?.isLacking === false)
     const counts = (id: string): boolean => passes(id) && !seats.get(id)!.isLacking
     if (current.filter(counts).length < quorum) return false
     // mutant: future-quorum
-    return this.#request.isRead || future === current || future.filter(passes).length >= Math.min(quorum, future.length)
+    return isRead || future === current || future.filter(passes).length >= Math.min(quorum, future.length)
   }
 
   #mayMeet(replicas: Replicas, item: number): boolean {
@@ -221,13 +222,17 @@ export class PlacedCall {
     this.#settle = undefined
   }
 
+  #notCalled(id: string): RingError {
+    const { host, key } = this.#link
+    return this.#placement?.seats.has(id) || host.view().instance(id)
+      ? new RingError('INSTANCE_UNREACHABLE', `${id} was not called: it is stopped, or does not have its data yet`)
+      : new RingError('INSTANCE_UNKNOWN', `there is no instance ${shown(id)} in the ring ${key}`)
+  }
+
   #failure(): unknown {
     const { name, instance } = this.#request
     const subject = `${shown(name)} to the ring ${this.#link.key}`
-    if (instance !== undefined)
-      return (
-        this.#errors.get(instance) ?? new RingError('INSTANCE_UNREACHABLE', `${instance} was not called: it is stopped`)
-      )
+    if (instance !== undefined) return this.#errors.get(instance) ?? this.#notCalled(instance)
     if (!this.#hasSent) {
       const seats = this.#placement?.layout.seats ?? []
       const absent = seats.filter(({ id, isLacking }) => isLacking || this.#link.routeTo(id) === undefined)

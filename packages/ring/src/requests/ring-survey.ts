@@ -26,9 +26,10 @@ const placementOf = ({ replicationFactor = DEFAULT_REPLICATION_FACTOR, zoneAware
 export class RingSurvey {
   readonly #options: RingOptions
   readonly #placement: string
-  // Invariant: these are the instances of `#last.whole` that are new, and that publish another placement.
+  // Invariant: these are the instances of `#examined` that are new, and that publish another placement.
   readonly #new = new Set<string>()
   readonly #differing = new Set<string>()
+  #examined: RingView | undefined
   #last: SurveyedRing | undefined
   /** The subrings of `#last` by the ids that they omit. They are reused, because shards are cached with them. */
   #parts = new Map<string, Topology>()
@@ -40,19 +41,32 @@ export class RingSurvey {
 
   /** Throws {@link RingError} SETTINGS_DIFFER if a running instance places keys differently. */
   of(view: RingView): SurveyedRing {
-    if (view !== this.#last?.whole) this.#last = this.#survey(view)
+    this.#examine(view)
     if (this.#differing.size > 0) for (const id of this.#differing) this.#assertStopped(view.instance(id)!)
+    if (view !== this.#last?.whole) this.#last = this.#divide(view)
     return this.#last
   }
 
-  #survey(whole: RingView): SurveyedRing {
-    const before = this.#last?.whole.roster
+  /** The check of {@link of} for a ring with `handover`, which refuses the join of a new instance instead. */
+  assertHoldersAgree(view: RingView): void {
+    this.#examine(view)
+    if (this.#differing.size > 0)
+      for (const id of this.#differing) if (!this.#new.has(id)) this.#assertStopped(view.instance(id)!)
+  }
+
+  #examine(whole: RingView): void {
+    if (whole === this.#examined) return
+    const before = this.#examined?.roster
+    this.#examined = whole
     for (const { id, versions, settings } of before ? whole.roster.renewedSince(before) : whole.instances) {
       include(this.#new, id, isNew(versions))
       include(this.#differing, id, settings !== undefined && placementOf(settings) !== this.#placement)
     }
     for (const ids of [this.#new, this.#differing]) for (const id of ids) include(ids, id, !!whole.instance(id))
-    const known = before?.topology === whole.roster.topology ? this.#parts : undefined
+  }
+
+  #divide(whole: RingView): SurveyedRing {
+    const known = this.#last?.whole.roster.topology === whole.roster.topology ? this.#parts : undefined
     this.#parts = new Map()
     const without = (ids: readonly string[]): RingView => {
       if (ids.length === 0) return whole
