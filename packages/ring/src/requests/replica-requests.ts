@@ -137,6 +137,8 @@ const checks = {
   timeoutMs: must('a number of milliseconds', (value) => typeof value === 'number' && value >= 0),
 }
 
+/** The reason with which a settled read cancels its requests. No caller sees it, and the default is a new error. */
+const NOT_NEEDED = 'the read has settled'
 /** Interval at which a request checks whether the member of a new instance has become known. */
 const RETRY_MS = 50
 /** Maximum number of instances in each list of an error message. */
@@ -207,6 +209,11 @@ class FanOut {
     this.#options = options
   }
 
+  /** The signal of `#requests` if anything can abort it. Creating one and listening to it slows a call. */
+  get #signal(): AbortSignal | undefined {
+    return this.#options.signal || this.operation === operations.read ? this.#requests.signal : undefined
+  }
+
   async run<Result>(work: (fanOut: FanOut) => Promise<Result>): Promise<Result> {
     const { signal } = this.#options
     signal?.throwIfAborted()
@@ -221,7 +228,7 @@ class FanOut {
     } finally {
       this.#isSettled = true
       stopListening?.()
-      if (this.operation === operations.read) this.#requests.abort()
+      if (this.operation === operations.read) this.#requests.abort(NOT_NEEDED)
     }
   }
 
@@ -266,7 +273,7 @@ class FanOut {
     }
     const ring = { key: view.key, instances: view.instances, get: (key: RingKey) => replicasOf(view, key, operation) }
     // Instances of one member may have the same address, and each needs its own items.
-    const sent = sendBatch({ ring, keys, operation, send, signal: this.#requests.signal }, ({ id }) => id)
+    const sent = sendBatch({ ring, keys, operation, send, signal: this.#signal }, ({ id }) => id)
     const future = hasSent ? this.#future() : undefined
     if (future) {
       const parts = new Map<InstanceView, number[]>()
@@ -328,7 +335,7 @@ class FanOut {
       const asked = this.#ask(instance, captured)
       return this.#options.withInstance ? asked.then((answer) => ({ instance: instance.id, answer })) : asked
     }
-    const responses = doUntilQuorum({ replicas, call, signal: this.#requests.signal })
+    const responses = doUntilQuorum({ replicas, call, signal: this.#signal })
     const future = this.#future()
     if (future) for (const instance of futureReplicas(future, key)) void this.#copy(instance, () => captured)
     return responses
@@ -367,7 +374,7 @@ class FanOut {
   async #send(instance: InstanceView, body: unknown, counts: boolean): Promise<unknown> {
     const { ask, mayBeNew, system } = this.#source
     const { timeoutMs = DEFAULT_TIMEOUT_MS, headers } = this.#options
-    const { signal } = this.#requests
+    const signal = this.#signal
     const terms = this.operation === operations.read ? READ_TERMS : undefined
     const until = system.now() + timeoutMs
     for (let leftMs = timeoutMs; ; leftMs = until - system.now()) {

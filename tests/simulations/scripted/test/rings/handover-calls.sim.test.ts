@@ -65,7 +65,10 @@ it('neither reports nor reads an instance that copies its data for a minute', as
   const step = async (): Promise<void> => {
     const joined = cluster.join('d', { hooks: { write: () => copied } })
     await new Promise<void>((resolve) => cluster.world.schedule(10_000, resolve))
-    read = await cluster.ring.rpc(get).instance('d', 'key-0', { op: 'read' }).catch((error: unknown) => error)
+    read = await cluster.ring
+      .rpc(get)
+      .instance('d', 'key-0', { op: 'read' })
+      .catch((error: unknown) => error)
     await joined
   }
   expect(await cluster.duringCalls(step, 500)).toEqual([])
