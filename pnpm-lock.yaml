@@ -532,6 +532,12 @@ importers:
         specifier: 'catalog:'
         version: 8.5.1(postcss@8.5.33)(typescript@7.0.2)(yaml@2.9.1)
 
+  examples/replicated-store:
+    dependencies:
+      '@hearsay/node':
+        specifier: workspace:^
+        version: link:../../apps/node
+
   examples/rooms:
     dependencies:
       '@fastify/websocket':

@@ -34,6 +34,7 @@ const builtOnCore = [
   page('Typed contracts', 'contracts'),
   page('Presence', 'presence'),
   page('Replicated writes', 'replicated-writes'),
+  page('A replicated store', 'replicated-store'),
   page('Sharded state', 'sharding'),
   page('Write your own save', 'custom-storage'),
   page('Rings in etcd or Consul', 'ring-stores'),
