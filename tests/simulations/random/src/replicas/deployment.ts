@@ -270,14 +270,17 @@ export class Deployment {
     const { ledger } = scene
     const line = (message: string, fields: unknown): string => `${id} logs "${message}" ${JSON.stringify(fields ?? {})}`
     const detail = (message: string, fields?: unknown): void => scene.detail(() => line(message, fields))
-    // The manual announces this warning for a leave that lacks only the confirmation of a peer that has exited.
-    const isAboutCrash = ({ code, peers }: Record<string, unknown> = {}): boolean =>
-      code === 'HEARSAY_STORE_NOT_TRANSFERRED' && `${peers}`.split(/, ?/).every((peer) => this.#crashed.has(peer))
     const warn = (message: string, fields?: Record<string, unknown>): void => {
-      if (ledger.fault.isOn || isAboutCrash(fields)) ledger.trace(line(message, fields))
+      if (ledger.fault.isOn || this.#reportsCrash(fields)) ledger.trace(line(message, fields))
       else ledger.violate('no-warning', line(message, fields))
     }
     return { debug: detail, info: detail, warn, error: warn }
+  }
+
+  /** The manual announces two warnings about a crashed process: that it has not confirmed a leave, and its expiry. */
+  #reportsCrash({ code, peers, forgotten }: Record<string, unknown> = {}): boolean {
+    if (code === 'HEARSAY_RING_INSTANCE_FORGOTTEN') return this.#crashed.has(`${forgotten}`)
+    return code === 'HEARSAY_STORE_NOT_TRANSFERRED' && `${peers}`.split(/, ?/).every((peer) => this.#crashed.has(peer))
   }
 
   #add(id: string, role: Machine['role'], zone: string | undefined): Machine {

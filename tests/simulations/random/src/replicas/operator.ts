@@ -74,7 +74,7 @@ export class Operator {
     const scene = this.#scene
     if (machine.role === 'caller' || !scene.case.isKept) return
     const choice = machine.backup && scene.chance(0.6) ? 'old' : scene.pick(['own', 'empty'])
-    scene.ledger.count(`returns with an ${choice} volume`)
+    scene.ledger.count(`returns: ${choice} volume`)
     if (choice === 'old') this.#deployment.restore(machine)
     if (choice === 'empty') this.#deployment.wipe(machine)
     if (choice !== 'own') scene.ledger.endEra()
@@ -89,9 +89,9 @@ export class Operator {
     for (const machine of dead) deployment.remove(machine)
     const isRunning = ({ id }: Machine): boolean => ['alive', 'suspect'].includes(member!.member(id)?.status ?? '')
     await scene.until(() => !dead.some(isRunning), NEWS_MS)
-    const options = acceptLoss && scene.case.hasHandover ? [{ acceptLoss }] : []
+    const options = acceptLoss && scene.case.hasHandover ? { acceptLoss } : undefined
     const forget = (id: string): Promise<unknown> =>
-      ring!.forget(id, ...(options as [])).catch((error: { code?: string }) => {
+      ring!.forget(id, options).catch((error: { code?: string }) => {
         // It may have crashed before it had an entry, or after it had removed it.
         if (error.code !== 'INSTANCE_UNKNOWN') throw error
       })

@@ -5,6 +5,8 @@ import { pick } from '../harness/pick.ts'
 import type { ReplicasCase } from './case.ts'
 import { Ledger } from './ledger.ts'
 
+export type Hook = 'read' | 'write' | 'drop'
+
 export class Scene {
   readonly case: ReplicasCase
   readonly world: World
@@ -13,6 +15,7 @@ export class Scene {
   readonly isVerbose: boolean
   /** Asks for some calls soon. Calls are costly, so most are made while something changes. */
   stir: (callCount: number) => void = () => {}
+  readonly #hookWaiters = new Map<Hook, () => void>()
 
   constructor(each: ReplicasCase, isVerbose: boolean) {
     this.case = each
@@ -25,6 +28,17 @@ export class Scene {
   /** Traces a line of the verbose trace. */
   detail(text: () => string): void {
     if (this.isVerbose) this.ledger.trace(text(), true)
+  }
+
+  /** Resolves when an instance next runs this hook. */
+  nextHook(hook: Hook): Promise<void> {
+    return new Promise((resolve) => this.#hookWaiters.set(hook, resolve))
+  }
+
+  onHook(hook: Hook): void {
+    this.ledger.count(`hook ${hook}`)
+    this.#hookWaiters.get(hook)?.()
+    if (this.chance(0.5)) this.stir(1)
   }
 
   chance(probability: number): boolean {

@@ -145,17 +145,25 @@ async function shrink({ scene, deployment, operator }: Stage): Promise<void> {
   await (hasQuorum ? run() : scene.ledger.outage.during(run))
 }
 
-/** Stops a kept instance, perhaps with a crash during its leave, and starts it with any volume. */
-function restart(stage: Stage): Promise<void> {
+/** Stops a kept instance, perhaps with a crash during its leave, and starts it with any volume, often an old one. */
+async function restart(stage: Stage): Promise<void> {
   const { scene, deployment, operator } = stage
   const machine = scene.pick(deployment.instances)
-  return scene.ledger.withAbsence(async () => {
+  if (!machine.backup) {
+    if (scene.chance(0.5)) await deployment.backUp(machine)
+    else
+      await scene.ledger.withAbsence(async () => {
+        await operator.shutDown(machine)
+        await deployment.backUp(machine)
+        await deployment.start(machine)
+      })
+    scene.stir(4)
+    await scene.sleep(scene.anyMs(2000))
+  }
+  await scene.ledger.withAbsence(async () => {
     const killed = scene.chance(0.3) && scene.sleep(scene.anyMs(500)).then(() => deployment.crash(machine))
     await Promise.all([operator.shutDown(machine), killed])
-    if (!machine.backup && scene.chance(0.5)) {
-      await deployment.backUp(machine)
-      await deployment.start(machine)
-    } else await recover(stage, machine, MAX_DOWN_MS, deployment.callers[0]!)
+    await recover(stage, machine, MAX_DOWN_MS, deployment.callers[0]!)
   })
 }
 
@@ -196,15 +204,20 @@ function crashInMoves(
   const { ledger, case: each } = scene
   const victim = scene.pick(scene.chance(0.5) ? movers : deployment.machines)
   const witness = scene.pick(deployment.machines.filter((machine) => machine !== victim && !movers.includes(machine)))
-  const interrupt = async (): Promise<void> => {
+  const interrupt = async (moved: Promise<unknown>): Promise<void> => {
     const moveMs = 20 * each.maxDelayMs + 4 * each.maxHookMs + 2 * each.lateMs + 100
-    await scene.sleep(scene.chance(0.3) ? scene.anyMs(moveMs) : moveMs * movers.length * scene.random())
+    // The last rounds of a move are short, so half of the crashes aim at them.
+    if (each.hasHandover && scene.chance(0.5)) {
+      await Promise.race([scene.nextHook(scene.pick(['read', 'write', 'drop'])), moved])
+      await scene.sleep(scene.anyMs(moveMs / 4))
+    } else await scene.sleep(scene.chance(0.5) ? scene.anyMs(moveMs) : moveMs * movers.length * scene.random())
     if (!victim.running) return
     deployment.crash(victim)
     await recover(stage, victim, MAX_INTERRUPTION_MS, witness)
   }
   const run = async (): Promise<void> => {
-    await Promise.all([...movers.map(move), interrupt()])
+    const moved = Promise.all(movers.map(move))
+    await Promise.all([moved, interrupt(moved)])
     await operator.awaitViews()
   }
   // Without `handover`, an instance that leaves is unavailable too.

@@ -1,18 +1,15 @@
 /** The program under test: the handlers and hooks of a replicated store, which take time. */
 import { defineRequest, defineRing } from '@hearsay/node'
+import type { Handover, KeyRanges } from '@hearsay/ring'
 import type { HostProcess } from '@hearsay/simulator'
 import { REPLICATION_FACTOR, type ReplicasCase } from './case.ts'
 import type { Member } from './member.ts'
-import type { Scene } from './scene.ts'
+import type { Hook, Scene } from './scene.ts'
 import type { Volume } from './volume.ts'
 
 export interface Item {
   readonly key: string
   readonly id: number
-}
-
-interface Ranges {
-  includes(key: string): boolean
 }
 
 export const put = defineRequest<Item[]>('put')
@@ -57,15 +54,15 @@ export class Store {
     })
   }
 
-  get handover() {
+  get handover(): Handover<Item> {
     return {
-      read: (ranges: Ranges) => this.#read(ranges),
-      write: (items: Item[]) => this.#write(items),
-      drop: (ranges: Ranges) => this.#drop(ranges),
+      read: (ranges) => this.#read(ranges),
+      write: (items) => this.#write(items),
+      drop: (ranges) => this.#drop(ranges),
     }
   }
 
-  async *#read(ranges: Ranges): AsyncGenerator<Item> {
+  async *#read(ranges: KeyRanges): AsyncGenerator<Item> {
     const { data } = this.#volume
     const { maxHookMs } = this.#scene.case
     this.#onHook('read', () => this.#keysIn(ranges))
@@ -87,7 +84,7 @@ export class Store {
     }
   }
 
-  async #drop(ranges: Ranges): Promise<void> {
+  async #drop(ranges: KeyRanges): Promise<void> {
     const { data, name } = this.#volume
     this.#onHook('drop', () => this.#keysIn(ranges))
     await this.#work(this.#scene.case.maxHookMs)
@@ -97,14 +94,13 @@ export class Store {
     }
   }
 
-  #keysIn(ranges: Ranges): string[] {
+  #keysIn(ranges: KeyRanges): string[] {
     return [...this.#volume.data.keys()].filter((key) => ranges.includes(key))
   }
 
-  #onHook(hook: string, keys: () => string[]): void {
-    this.#scene.ledger.count(`hook ${hook}`)
+  #onHook(hook: Hook, keys: () => string[]): void {
     this.#scene.detail(() => `${this.#volume.name}: hook ${hook} of ${keys().join(' ') || 'no stored key'}`)
-    this.#scene.stir(1)
+    this.#scene.onHook(hook)
   }
 
   #runOnce(request: string): void {
