@@ -26,6 +26,10 @@ function written(...zones: string[]) {
   return { ledger, volumes, store, missRead }
 }
 
+test('a write that is acknowledged with one copy is reported at once', () => {
+  expect(written('a').ledger.violations).toMatchObject([{ checker: 'quorum-write' }])
+})
+
 test('a write that the ring can restore is excused only when its last copy is destroyed', () => {
   const [once, twice] = [written('a', 'b'), written('a', 'b')]
   once.ledger.destroy(once.volumes[0]!, true)
@@ -34,9 +38,9 @@ test('a write that the ring can restore is excused only when its last copy is de
 })
 
 test('a lost write is due again when it reaches a further replica', () => {
-  const { ledger, volumes, store, missRead } = written('a')
-  ledger.destroy(volumes[0]!, true)
-  store('b')
+  const { ledger, volumes, store, missRead } = written('a', 'b')
+  for (const volume of volumes) ledger.destroy(volume, true)
+  store('c')
   expect(missRead()).toEqual(['all-read'])
 })
 

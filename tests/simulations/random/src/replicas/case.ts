@@ -9,6 +9,8 @@ export const ZONES = ['a', 'b', 'c']
 export interface Mode {
   readonly handover?: boolean | undefined
   readonly faults?: boolean | undefined
+  /** A longer run begins with the steps of a shorter one. */
+  readonly stepCount: number
   /** Whether the trace has every call, every hook and the members' logs. */
   readonly verbose?: boolean | undefined
 }

@@ -9,6 +9,7 @@ export type Invariant =
   | 'quorum-read'
   | 'all-read'
   | 'shard-read'
+  | 'quorum-write'
   | 'no-failed-call'
   | 'no-failed-move'
   | 'at-most-once'
@@ -129,6 +130,9 @@ export class Ledger extends Journal<Invariant> {
     write.isAcknowledged = true
     this.note(write.id, 'acknowledged')
     this.count('acknowledged writes')
+    // Such a write is at risk even if its last request arrives before any read could miss it.
+    const isShort = write.isComplete && !this.outage.heldSince(write.startedAtMs) && this.#copiesOf(write) < QUORUM
+    if (isShort && write.excuse === undefined) this.violate('quorum-write', `no quorum has ${story(write)}`)
   }
 
   /** Called when a handler stores a write, which may be after the loss of its first copy. */
@@ -160,7 +164,7 @@ export class Ledger extends Journal<Invariant> {
       const { id, key } = write
       if (!volume.has(key, id) || (!isRestorable && oldCopy?.has(key, id))) continue
       this.note(id, `destroyed with ${volume.name}`)
-      const left = new Set([...this.volumes].flatMap((other) => (other.has(key, id) ? [other.domain] : []))).size
+      const left = this.#copiesOf(write)
       if (isRestorable && left === 0) write.excuse ??= 'lost'
       if (!isRestorable) write.isComplete = false
       if (!isRestorable && left < QUORUM) write.excuse = 'weakened'
@@ -178,6 +182,10 @@ export class Ledger extends Journal<Invariant> {
     this.count(`checks of ${invariant}`)
     if (missing.length > 0)
       this.violate(invariant, `${what} lacks ${missing.length} of ${due.length} writes, such as ${story(missing[0]!)}`)
+  }
+
+  #copiesOf({ key, id }: Write): number {
+    return new Set([...this.volumes].flatMap((volume) => (volume.has(key, id) ? [volume.domain] : []))).size
   }
 }
 

@@ -10,7 +10,6 @@ import { Scene } from './scene.ts'
 import { type Stage, steps } from './steps.ts'
 import { KEYS, Traffic } from './traffic.ts'
 
-const STEP_COUNT = 4
 /** Every operation has a limit of its own. This one only exceeds the longest full stops. */
 const RUN_LIMIT_MS = 365 * 24 * 3_600_000
 
@@ -24,13 +23,13 @@ export function replicasTrial(seed: number, mode: Mode): Promise<JournalResult> 
     traffic: new Traffic(scene, deployment),
   }
   const ended = (): Promise<void> =>
-    run(stage).catch((error: unknown) => {
+    run(stage, mode.stepCount).catch((error: unknown) => {
       if (!(error instanceof Abandoned)) throw error
     })
   return scene.ledger.record(() => finish(scene.world, 'the run', ended(), RUN_LIMIT_MS))
 }
 
-async function run(stage: Stage): Promise<void> {
+async function run(stage: Stage, stepCount: number): Promise<void> {
   const { scene, deployment, operator, traffic } = stage
   const { ledger } = scene
   for (let count = 0; count < scene.case.size; count++) deployment.add()
@@ -42,7 +41,7 @@ async function run(stage: Stage): Promise<void> {
   void traffic.run()
   // A warning changes nothing, whereas the steps after another violation would only repeat it.
   const isSound = (): boolean => ledger.violations.every(({ checker }) => checker === 'no-warning')
-  for (let count = 0; count < STEP_COUNT && isSound(); count++) await runStep(stage)
+  for (let count = 0; count < stepCount && isSound(); count++) await runStep(stage)
   traffic.stop()
   if (!isSound()) return
   await Promise.all(KEYS.map((key) => traffic.read(scene.pick(deployment.callers), key)))

@@ -12,6 +12,7 @@ import { run as messaging } from '../messaging/command.ts'
 import { run as nodes } from '../nodes/command.ts'
 import { run as outages } from '../outages/command.ts'
 import { run as replay } from '../replay/command.ts'
+import { run as replicas } from '../replicas/command.ts'
 import { run as routine } from '../routine/command.ts'
 import { run as sharding } from '../sharding/command.ts'
 import { run as swarm } from '../swarm/command.ts'
@@ -36,6 +37,7 @@ const commands = {
   nodes,
   outages,
   replay,
+  replicas,
   routine,
   sharding,
   swarm,
