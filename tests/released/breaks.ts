@@ -29,4 +29,5 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'replica-calls-need-equal-settings' },
   { changeset: 'quorums-need-own-replicas' },
   { changeset: 'kept-entries-need-a-data-dir' },
+  { changeset: 'changes-state-their-keys' },
 ]

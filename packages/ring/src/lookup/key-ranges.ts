@@ -60,14 +60,33 @@ export type TokenRanges = Uint32Array
 export const rangesOfTokens = (tokens: Uint32Array, index: TokenIndex, held: Uint32Array): TokenRanges =>
   rangesFrom({ tokens, index }, held, (at) => (at === 0 ? tokens.length : at) - 1)
 
-/** Returns the key ranges that an instance replicates when all instances are healthy. */
-export function replicaRanges(topology: Topology, instance: number, rules: ViewRules): TokenRanges {
-  const { owners, zoneOf, zones, held } = topology
-  const { replicationFactor, zoneAwareness } = rules
-  // As in a lookup, each zone except the unnamed one has at most one replica. If the replication factor equals the
-  // number of zones, dskit limits the unnamed zone too.
-  const hasLimit = (zone: number): boolean => zones[zone] !== '' || zones.length === replicationFactor
-  const groupOf = (one: number): number => (zoneAwareness && hasLimit(zoneOf[one]!) ? -1 - zoneOf[one]! : one)
+export type PlacementRules = Pick<ViewRules, 'replicationFactor' | 'zoneAwareness'>
+
+/**
+ * Returns a function that maps instances to groups, each of which has at most one replica of a key. As in a lookup,
+ * the unnamed zone is no such group, unless `limitsUnnamed` is set.
+ */
+export const replicaGroups =
+  ({ zoneOf, zones }: Topology, { zoneAwareness }: PlacementRules, limitsUnnamed = false) =>
+  (one: number): number =>
+    zoneAwareness && (limitsUnnamed || zones[zoneOf[one]!] !== '') ? -1 - zoneOf[one]! : one
+
+/**
+ * Returns the key ranges that an instance replicates when all instances are healthy. If the replication factor equals
+ * the number of zones, dskit limits the unnamed zone too, which is the default.
+ */
+export function replicaRanges(
+  topology: Topology,
+  instance: number,
+  rules: PlacementRules,
+  groupOf: (instance: number) => number = replicaGroups(
+    topology,
+    rules,
+    topology.zones.length === rules.replicationFactor,
+  ),
+): TokenRanges {
+  const { owners, held } = topology
+  const { replicationFactor } = rules
   const own = groupOf(instance)
   return rangesFrom(topology, held[instance]!, (at) => {
     // Walks the ring backwards until it has passed `replicationFactor` other zones or instances, or reaches the
@@ -111,7 +130,7 @@ function rangesFrom(
   return Uint32Array.from(bounds)
 }
 
-/** Whether a key lies in one of the ranges. */
+/** Whether a key's hash, from `fnv1a32`, lies in one of the ranges, such as those of `RingView.tokenRanges`. */
 export function rangesInclude(ranges: TokenRanges, key: number): boolean {
   if (typeof key === 'string') throw invalidCall('rangesInclude()', 'does not hash a key: pass fnv1a32(key)')
   const count = ranges.length / 2
@@ -125,11 +144,11 @@ export interface KeyRange {
   readonly end: number
 }
 
-/** A range of keys whose `Ring.owner` has changed. */
+/** A range of keys whose `Ring.owner` has changed, or one of whose replicas has. */
 export interface MovedRange extends KeyRange {
-  /** The previous owner, or `undefined` if there was none. */
+  /** The previous owner or replica, or `undefined` if there was none. */
   readonly from: string | undefined
-  /** The new owner, or `undefined` if there is none. */
+  /** The new owner or replica, or `undefined` if there is none. */
   readonly to: string | undefined
 }
 
