@@ -6,7 +6,7 @@
 //   npm run bench -- --failover [--quick] [--json] [--write]
 //   npm run bench -- --large-state
 //   npm run bench -- --deletion-log
-//   npm run bench -- --release
+//   npm run bench -- --release [--quick]
 //   npm run bench -- --start [--quick] [--json] [--write]
 //   npm run bench -- --change-path [--checkout DIR] [--json]
 //   npm run bench -- --scaling [--only keys,topics] [--quick] [--json] [--write] [--profile DIR]
@@ -110,7 +110,7 @@ async function runSuite(options) {
   if (options['ring-stores']) return ringStores(options)
   if (options['deletion-log']) return deletionLogCost()
   if (options.start) return start(options)
-  if (options.release) return sinceRelease()
+  if (options.release) return sinceRelease(options)
   if (options['change-path']) return changePath(options)
   if (options.scaling) return scaling(options)
   if (options.messaging) return messaging(options)

@@ -1,7 +1,7 @@
 // Builds the programs of the propagation benchmark.
 
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { dskitMemberlist } from '../../../../scripts/dskit-memberlist.mjs'
@@ -39,7 +39,7 @@ export async function bundleAt(commit, options) {
       absWorkingDir: scratch,
       alias: { '@hearsay/node': '@hearsay/node', '@hearsay/sharding': '@hearsay/sharding' },
       // Third-party dependencies are those installed now.
-      nodePaths: [join(root, 'packages', 'kv', 'node_modules')],
+      nodePaths: readdirSync(join(root, 'packages')).map((name) => join(root, 'packages', name, 'node_modules')),
     })
   } finally {
     rmSync(scratch, { recursive: true, force: true })

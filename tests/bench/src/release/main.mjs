@@ -10,7 +10,7 @@ import { aligned, amount } from '../table.mjs'
 /** Each process compiles its code differently, so every pair of rounds runs in two new ones. */
 const PAIRS = 11
 
-export async function sinceRelease() {
+export async function sinceRelease({ quick }) {
   const release = RELEASE
   const outdir = join(import.meta.dirname, '..', '..', '.build', 'release')
   const sides = { released: release, current: undefined }
@@ -20,7 +20,7 @@ export async function sinceRelease() {
       outdir: join(outdir, side),
     })
   const pairsByCall = new Map()
-  for (let index = 0; index < PAIRS; index++) {
+  for (let index = 0; index < (quick ? 1 : PAIRS); index++) {
     const children = Object.keys(sides).map((side) => startChild(process.execPath, [join(outdir, side, 'calls.mjs')]))
     for (const call of (await children[0].ask('list')).split(',')) {
       const pair = []
