@@ -35,6 +35,7 @@ const builtOnCore = [
   page('Presence', 'presence'),
   page('Replicated writes', 'replicated-writes'),
   page('A replicated store', 'replicated-store'),
+  page('Leases', 'leases'),
   page('Sharded state', 'sharding'),
   page('Write your own save', 'custom-storage'),
   page('Rings in etcd or Consul', 'ring-stores'),
