@@ -30,4 +30,5 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'quorums-need-own-replicas' },
   { changeset: 'kept-entries-need-a-data-dir' },
   { changeset: 'changes-state-their-keys' },
+  { changeset: 'invalid-seeds-fail-the-start' },
 ]

@@ -177,7 +177,7 @@ it('resolves the IP addresses of seeds from every kind of source before the firs
     '10.0.0.1:7000',
     '[fd00::1]:7946',
     () => ['10.0.0.2'],
-    'no port:x',
+    () => ['no port:x'],
     () => Promise.reject(new Error('no')),
   ]
   const joiner = new SeedJoiner(new Memberlist({ transport: memoryNetwork() }), { join, logger: false })

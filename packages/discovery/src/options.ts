@@ -1,4 +1,5 @@
 /** Join options, with their defaults and validation. */
+import { invalidSeeds } from '@hearsay/membership/internal'
 import { type Check, type Checks, count, flag, group, must, number, shown } from '@hearsay/runtime/internal'
 import { isSeedSource, type SeedSource } from './seed-list.ts'
 
@@ -29,7 +30,8 @@ export interface SeedOptions {
    */
   readonly joinTimeoutMs?: number | undefined
   /**
-   * Rejects if fewer than `joinMinNodes` members could be joined, instead of retrying in the background. Default false.
+   * Rejects if fewer than `joinMinNodes` members could be joined, instead of retrying in the background. Needs `join`
+   * or a port range. Default false.
    */
   readonly requireJoin?: boolean | undefined
   /**
@@ -61,6 +63,8 @@ const seedList: Check = (problems, value, path) => {
   const wrong = (value as unknown[]).find((source) => !isSeedSource(source))
   const kinds = 'a string such as "10.0.0.1:7946", a function, or a provider with name and seeds()'
   problems.require((value as unknown[]).every(isSeedSource), path, `a seed must be ${kinds}, not ${shown(wrong)}`)
+  const texts = (value as unknown[]).filter(isSeedSource).filter((source) => typeof source === 'string')
+  for (const { message } of invalidSeeds(path, texts)) problems.require(false, path, message)
 }
 const aboveZero = must('a number of milliseconds above 0', (value) => Number.isFinite(value) && (value as number) > 0)
 const retryChecks: Checks<JoinRetry> = { minBackoffMs: aboveZero, maxBackoffMs: aboveZero, maxRetries: count(0) }

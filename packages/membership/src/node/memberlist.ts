@@ -45,7 +45,7 @@ import type { JoinResult, SilentAddresses } from '../seeds/join-seeds.ts'
 import { MemberSeeds } from '../seeds/member-seeds.ts'
 import { RoundRunners } from '../seeds/round-runners.ts'
 import { SeedWarnings } from '../seeds/seed-warnings.ts'
-import { refusedSeeds } from '../seeds/seeds.ts'
+import { invalidSeeds, refusedSeeds } from '../seeds/seeds.ts'
 import { ownEndpoints } from '../status/local-member.ts'
 import {
   assertHooks,
@@ -93,6 +93,14 @@ export interface StartOptions {
 }
 
 const alreadyStarted = (): MemberlistError => new MemberlistError('ALREADY_STARTED', 'start() was already called')
+
+/** Validates the seeds of `start`. Empty strings are dropped, because splitting an empty variable yields one. */
+function startSeeds(join: unknown): readonly string[] {
+  const seeds = seedList(join).filter((seed) => seed !== '')
+  const problems = invalidSeeds('join', seeds)
+  if (problems.length > 0) throw new MemberlistConfigError(problems)
+  return seeds
+}
 
 const SIGNAL_OPTION = ['signal']
 const WAIT_OPTIONS = ['timeoutMs', 'signal']
@@ -216,7 +224,7 @@ export class Memberlist {
   async #startAndJoin(options: StartOptions): Promise<void> {
     const { join } = this.#checked('start()', options, ['join'], 'start({ join: seeds })')
     if (join === undefined) return this.#listen()
-    const seeds = hasMethods(join, 'joinFirst') ? (join as SeedSource) : seedList(join as readonly string[])
+    const seeds = hasMethods(join, 'joinFirst') ? (join as SeedSource) : startSeeds(join)
     try {
       await this.startup.run(() => this.#listen().then(() => this.#joinAtStart(seeds)))
       this.#running()
@@ -890,7 +898,9 @@ export class Memberlist {
       input: this.#input,
       contact: (address, signal, purpose) => {
         const reason = seedRefusal(address)
-        return reason ? Promise.resolve({ address, ok: false, reason }) : this.#contact(address, signal, purpose)
+        return reason
+          ? Promise.resolve({ address, ok: false, reason, isRejected: true })
+          : this.#contact(address, signal, purpose)
       },
       ping: (name, signal) => this.ping(name, { signal }),
       isOutOfReachFrom: (address) => seedRefusal(address) !== undefined || advertised.isOutOfReachFrom(address),
@@ -987,7 +997,12 @@ export class Memberlist {
     this.#running()
     const { advertised } = this.#problems!
     if (advertised.isOutOfReachFrom(address))
-      return { address, ok: false, reason: `${address} was not contacted: ${advertised.loopbackProblem}` }
+      return {
+        address,
+        ok: false,
+        reason: `${address} was not contacted: ${advertised.loopbackProblem}`,
+        isRejected: true,
+      }
     const outcome = (await this.#calls.ask({ kind: 'join', addresses: [address], purpose }, signal)).seeds[0]!
     this.#hasMetNameHolder ||= !outcome.ok && outcome.nameHolder !== undefined
     return outcome

@@ -25,7 +25,7 @@ export type JoinedSeed =
       readonly isSelf?: true
       /** Set if the seed has an address, such as that of a load balancer, whose connections led back to this member. */
       readonly reachedSelf?: true
-      /** @internal Set if the seed is not merely yet to start: it is invalid, or its reply is unusable. */
+      /** @internal Set if the seed is not merely yet to start: it is invalid or excluded, or its reply is unusable. */
       readonly isRejected?: true
       /** Set if the seed has answered, and its state is still being transferred. */
       readonly isTransferring?: true
@@ -163,7 +163,7 @@ function resultOf({ seed, addresses, reason }: FoundSeed, { outcomes, skipped }:
     return { seed, ok: true, addresses: joined.map(({ address }) => address), confirmed }
   }
   if (answers.length === 0) {
-    const isInvalid = seedProblem(seed) !== undefined || seed.includes(',')
+    const isInvalid = seedProblem(seed) !== undefined
     return {
       seed,
       ok: false,

@@ -67,6 +67,8 @@ export interface ResolvedSeed {
 
 const SEVERAL_SEEDS = "a seed cannot contain a comma; list each seed separately, as in ['a:7946', 'b:7946']"
 
+const isInvalidHost = (host: string): boolean => /[\s/,]/.test(host)
+
 const kinds = ['dns', 'dnssrv', 'dnssrvnoa'] as const
 
 /**
@@ -82,6 +84,7 @@ export function parseSeed(text: string, defaultPort: number): Seed | BadSeed {
     const { host, port, problem } = splitPort(text.slice(plus + 1))
     if (problem) return bad(problem)
     if (host === '') return bad('a name is missing')
+    if (isInvalidHost(host)) return bad(`${JSON.stringify(host)} is not a valid name`)
     if (kind === 'dns' && port === undefined) return bad('dns+ needs a port, as in dns+members.internal:7946')
     return { kind, host, port }
   }
@@ -90,7 +93,7 @@ export function parseSeed(text: string, defaultPort: number): Seed | BadSeed {
   const { host, port, problem } = splitPort(text.slice(slash + 1))
   if (problem) return bad(problem)
   if (host === '') return bad('a host is missing')
-  if (/[\s/]/.test(host)) return bad(`${JSON.stringify(host)} is not a valid host; use HOST:PORT`)
+  if (isInvalidHost(host)) return bad(`${JSON.stringify(host)} is not a valid host; use HOST:PORT`)
   return { kind: 'plain', host, port: port ?? defaultPort }
 }
 
@@ -102,6 +105,12 @@ export function seedProblem(text: string): string | undefined {
   const seed = parseSeed(text, 0)
   return 'reason' in seed ? seed.reason : undefined
 }
+
+/** Reports each seed that cannot be parsed. */
+export const invalidSeeds = (path: string, seeds: readonly string[]): readonly OptionProblem[] =>
+  seeds
+    .flatMap((seed) => seedProblem(seed) ?? [])
+    .map((message) => ({ path, message: `has an invalid seed: ${message}` }))
 
 /** Reports the first seed that a member may not join. Invalid seeds are left to {@link resolveSeed}. */
 export function refusedSeeds(admission: Admission, path: string, seeds: readonly string[]): readonly OptionProblem[] {
@@ -116,8 +125,6 @@ export function refusedSeeds(admission: Admission, path: string, seeds: readonly
 export async function resolveSeed(text: string, defaultPort: number, resolver: Resolver): Promise<ResolvedSeed> {
   const seed = parseSeed(text, defaultPort)
   if ('reason' in seed) return { text, addresses: [], reason: seed.reason }
-  // `parseSeed` accepts such a host, because a syntax error would stop a daemon that starts with its other seeds.
-  if (seed.host.includes(',')) return { text, addresses: [], reason: `${text}: ${SEVERAL_SEEDS}` }
   const notFound = (why: string): ResolvedSeed => ({
     text,
     addresses: [],
