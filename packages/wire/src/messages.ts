@@ -224,6 +224,8 @@ export interface PushPull {
    * In a reply to an observer, the members that the sender cannot connect to directly. Other implementations ignore it.
    */
   readonly brokenLinks?: readonly string[]
+  /** In a reply to an observer, the status of the moves in the sender's rings. Other implementations ignore it. */
+  readonly moves?: string
 }
 
 /** The header that precedes the entries of a push/pull. */
@@ -237,6 +239,8 @@ export interface PushPullHeader {
   readonly withoutUserState: number
   /** A hearsay extension that carries {@link PushPull.brokenLinks} as newline-separated names. */
   readonly brokenLinks: string
+  /** A hearsay extension that carries {@link PushPull.moves}. */
+  readonly moves: string
   /** A hearsay extension that carries {@link PushPull.processId}, or 0 if it is not set. */
   readonly processId: number
 }
@@ -245,15 +249,17 @@ export const pushPullHeader = bodyCodec(
   [
     { key: 'BrokenLinks', type: 'text', property: 'brokenLinks', omitEmpty: true },
     { key: 'Join', type: 'bool', property: 'join' },
+    { key: 'Moves', type: 'text', property: 'moves', omitEmpty: true },
     { key: 'Nodes', type: 'int', property: 'nodeCount' },
     { key: 'ProcessID', type: 'uint32', property: 'processId', omitEmpty: true },
     { key: 'UserStateLen', type: 'int', property: 'userStateBytes' },
     { key: 'WallClock', type: 'uint32', property: 'clock', omitEmpty: true },
     { key: 'WithoutUserState', type: 'uint8', property: 'withoutUserState', omitEmpty: true },
   ],
-  (brokenLinks, join, nodeCount, processId, userStateBytes, clock, withoutUserState): PushPullHeader => ({
+  (brokenLinks, join, moves, nodeCount, processId, userStateBytes, clock, withoutUserState): PushPullHeader => ({
     brokenLinks,
     join,
+    moves,
     nodeCount,
     processId,
     userStateBytes,

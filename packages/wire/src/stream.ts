@@ -167,11 +167,11 @@ function framed<Body extends object>(
 /** Maximum number of broken links read from a push/pull. Further ones are ignored. */
 const MAX_BROKEN_LINKS = 64
 
-/** Upper bound on the size of a push/pull header, excluding broken links. */
+/** Upper bound on the size of a push/pull header, excluding broken links and moves. */
 const HEADER_BYTES = 112
 
 function encodePushPull(message: PushPull): Uint8Array {
-  const { join, nodes, userState, membersOnly, clock = 0, processId = 0, brokenLinks = [] } = message
+  const { join, nodes, userState, membersOnly, clock = 0, processId = 0, brokenLinks = [], moves = '' } = message
   const { bytes } = PackedStates.of(nodes)
   const writer = new ByteWriter(HEADER_BYTES + bytes.length + userState.length)
   writer.u8(MessageType.pushPull)
@@ -183,6 +183,7 @@ function encodePushPull(message: PushPull): Uint8Array {
     processId,
     withoutUserState: Number(membersOnly === true),
     brokenLinks: brokenLinks.join('\n'),
+    moves,
   })
   writer.bytes(bytes)
   writer.bytes(userState)
@@ -330,6 +331,7 @@ class MessageReader {
       ...(header.processId > 0 && { processId: header.processId }),
       ...(header.withoutUserState > 0 && { membersOnly: true }),
       ...(header.brokenLinks !== '' && { brokenLinks: header.brokenLinks.split('\n', MAX_BROKEN_LINKS) }),
+      ...(header.moves !== '' && { moves: header.moves }),
     }
     return { kind: 'message', message }
   }

@@ -45,6 +45,7 @@ const codecs: readonly (readonly [name: string, codec: AnyCodec, bodies: fc.Arbi
       withoutUserState: fc.nat(255),
       processId: fc.nat(),
       brokenLinks: fc.string(),
+      moves: fc.string(),
     }),
   ],
   ['node state', nodeState, nodeStates],

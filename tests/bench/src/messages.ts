@@ -152,6 +152,7 @@ export const messageItems = (): Item[] =>
       withoutUserState: 0,
       processId: 0,
       brokenLinks: '',
+      moves: '',
     }),
     ...[0, 64, 512].map((metaBytes) =>
       streamPair(`node-state-${metaBytes}`, MessageType.pushPull, bodies.nodeState, state(metaBytes)),

@@ -57,6 +57,8 @@ export class Network implements TransportHandler, StreamNetwork {
   /** Copies an outbound packet to the members that no longer receive at their address. */
   copyPacket: ((to: Address, packet: Uint8Array) => void) | undefined
   links: LinkHints | undefined
+  /** Returns the status of the rings' moves, which observers receive. */
+  moves: (() => string) | undefined
   /** Called for each notice in a packet. The bytes are borrowed: valid only during the call. */
   onNotice: ((from: string, to: string, notice: Uint8Array) => void) | undefined
   /** Returns whether a live member has this address. */

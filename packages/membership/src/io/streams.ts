@@ -83,6 +83,7 @@ export interface StreamNetwork {
   readonly counters: Counters
   readonly turns: ReadingTurns
   readonly links: LinkHints | undefined
+  readonly moves: (() => string) | undefined
   input(input: Input): void
   received(sizeBytes: number): void
   refused(refusal: Refusal, peer: string): void
@@ -201,8 +202,11 @@ export class Streams {
     if (reply.type === 'push-pull') this.#counters.pushPullsServed++
     incoming.timeout.cancel()
     incoming.timeout = this.#limit(incoming.stream)
-    const brokenLinks = incoming.isObserver ? this.#network.links?.brokenLinks() : undefined
-    const message = brokenLinks && reply.type === 'push-pull' ? { ...reply, brokenLinks } : reply
+    const { links, moves } = this.#network
+    const message =
+      incoming.isObserver && reply.type === 'push-pull'
+        ? { ...reply, brokenLinks: links?.brokenLinks() ?? [], moves: moves?.() ?? '' }
+        : reply
     const options = {
       label: incoming.label,
       compression: this.#settings.compression,

@@ -740,6 +740,11 @@ export class Memberlist {
     this.#network.links = new LinkHints(monitor)
   }
 
+  /** @internal Sends the result of `report` to observers such as `hearsay doctor`. */
+  reportMoves(report: () => string): void {
+    this.#network.moves = report
+  }
+
   /**
    * Offers every packet for a live member to `carrier` before falling back to the transport. Has no effect and returns
    * `undefined` unless the transport opens a connection per packet.

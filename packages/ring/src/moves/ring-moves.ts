@@ -40,6 +40,15 @@ export interface MoveStatus {
   readonly unavailable: readonly string[]
 }
 
+/** The result of `Ring.moveMetrics`. */
+export interface MoveMetrics extends Readonly<MoveCounters> {
+  /**
+   * The status as this member knows it, with progress only for a move that it runs. `undefined` unless it runs an
+   * instance or a move.
+   */
+  readonly status: MoveStatus | undefined
+}
+
 export class RingMoves {
   readonly #link: RingLink
   readonly #witness = new Witness()
@@ -148,6 +157,19 @@ export class RingMoves {
   async status(): Promise<MoveStatus> {
     const link = this.#link
     await link.refresh()
+    const [status, move] = [this.#knownStatus(), link.layout?.move]
+    if (!move) return status
+    const progress = await link.callMember(move.driver, 'driving', { run: move.run }).catch(() => null)
+    return { ...status, move: { ...status.move!, progress: progress ?? undefined } }
+  }
+
+  /** The status without a request, or `undefined` on a member that is not notified of changes to the layout. */
+  get localStatus(): MoveStatus | undefined {
+    return this.#holders.size > 0 || this.#link.driving.size > 0 ? this.#knownStatus() : undefined
+  }
+
+  #knownStatus(): MoveStatus {
+    const link = this.#link
     const { move, seats = [] } = link.layout ?? {}
     const isWaiting = (id: string): boolean => id !== move?.id && link.routeTo(id) !== undefined
     const entries = link.host.view().instances
@@ -158,11 +180,8 @@ export class RingMoves {
       unavailable: unavailable.map(({ id }) => id).filter((id) => move?.kind !== 'join' || id !== move.id),
     }
     if (!move) return status
-    const progress = await link.callMember(move.driver, 'driving', { run: move.run }).catch(() => null)
-    return {
-      ...status,
-      move: { kind: move.kind, instance: move.id, member: move.driver, progress: progress ?? undefined },
-    }
+    const progress = link.driving.get(move.run)
+    return { ...status, move: { kind: move.kind, instance: move.id, member: move.driver, progress } }
   }
 
   /** Answers a request of `MOVES_REQUEST`. */

@@ -8,6 +8,7 @@ import { type InstanceRequest, type MemberRequest, MOVES_REQUEST } from '../move
 import { RingMoves } from '../moves/ring-moves.ts'
 import type { RequestTime } from '../options/ask-instance.ts'
 import type { RingSystem } from '../system.ts'
+import { encodeMoveReport } from './move-reports.ts'
 import type { Ring } from './ring.ts'
 
 /** Maximum number of rings for which a member answers without having opened them. */
@@ -17,6 +18,7 @@ export interface MemberMovesOptions {
   readonly memberlist: WatchDeathsOptions['memberlist'] & {
     readonly hasOnlyOtherSeeds: boolean
     readonly hasJoined: boolean
+    reportMoves(report: () => string): void
   }
   readonly messaging: {
     handle(name: string, handler: (body: never) => unknown): unknown
@@ -40,6 +42,9 @@ export class MemberMoves {
         throw new RingError('MOVE_FAILED', `this member already takes part in ${MAX_WITNESSED_RINGS} rings`)
       return this.of(request.ring).answer(request)
     })
+    options.memberlist.reportMoves(() =>
+      encodeMoveReport([...this.#rings].flatMap(([key, { localStatus }]) => (localStatus ? [[key, localStatus]] : []))),
+    )
   }
 
   find(key: string): RingMoves | undefined {

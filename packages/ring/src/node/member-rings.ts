@@ -83,6 +83,8 @@ export interface MemberRingsOptions extends Pick<WatchDeathsOptions, 'store' | '
     /** @internal */
     readonly hasJoined: boolean
     /** @internal */
+    reportMoves(report: () => string): void
+    /** @internal */
     readonly shutdown: MemberShutdown
     /** @internal */
     readonly asNode: NodeView

@@ -84,6 +84,7 @@ export const pushPullHeaderOf = (fields: Fields): PushPullHeader => ({
   withoutUserState: 0,
   processId: 0,
   brokenLinks: '',
+  moves: '',
 })
 const compressedOf = (fields: Fields): Compressed => ({
   algorithm: fields.algorithm,
