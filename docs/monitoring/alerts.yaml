@@ -86,3 +86,25 @@ groups:
           summary: "{{ $value }} instances of the ring {{ $labels.name }} are unhealthy"
           description: >-
             Their heartbeats are stale. If they will not return, forget them on the page /rings/{{ $labels.name }}.
+
+      - alert: RingMoveStuck
+        expr: >-
+          (max by (job, name) (hearsay_ring_move_in_progress) or max by (job, name) (hearsay_ring_instances_waiting) > 0)
+          unless sum by (job, name) (rate(hearsay_ring_moved_bytes_total[2m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Instances of the ring {{ $labels.name }} need to move data, and none is copied
+          description: >-
+            The page /rings/{{ $labels.name }} shows whose turn it is. Start any stopped instances, and look for
+            HEARSAY_RING_MOVE_FAILED in the logs.
+
+      - alert: RingInstancesUnavailable
+        expr: max by (job, name) (hearsay_ring_instances_unavailable) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} instances of the ring {{ $labels.name }} are stopped or lack their data"
+          description: >-
+            Some keys have lacked a replica for 15 minutes. The page /rings/{{ $labels.name }} names the instances. Restart them, or
+            forget those that will not return. A rollout that takes longer also triggers this alert.

@@ -118,7 +118,8 @@ export function resources(parts: Parts): Readonly<Record<string, Handlers>> {
     if (!node) throw new ProblemError('not-started', 'the node is starting; retry in a moment')
     return node
   }
-  const logForget: ForgetLog = (fields) => parts.logger().info?.('removed an instance from the ring on request', fields)
+  const logForget: ForgetLog = (fields) =>
+    parts.logger().info?.('removed an instance from the ring on request', { ...fields })
   return {
     '/live': { GET: () => new Response('ok\n') },
     '/ready': {

@@ -1,9 +1,10 @@
 /** `/api/v1/rings`: hash rings, and removing an instance. */
-import type { InstanceView } from '@hearsay/ring'
+import type { InstanceView, MoveStatus } from '@hearsay/ring'
 import type { AdminNode, AdminRingView } from '../admin-node.ts'
 import { whyClockSeemsAhead } from '../checks/clock-rule.ts'
 import type { RingFacts, ServerFacts } from '../checks/facts.ts'
 import { whyNotForgettable } from '../checks/forget-rule.ts'
+import { hasHandover } from '../checks/handover-marks.ts'
 import { isListedAsRunning } from '../checks/member-checks.ts'
 import { rememberedIn, ringEvaluator } from '../checks/node-evidence.ts'
 import { assumedTimeoutJson } from '../checks/ring-health.ts'
@@ -52,6 +53,8 @@ export interface RingJson extends Omit<RingSummaryJson, 'instances'> {
    * none.
    */
   readonly remembered?: readonly string[]
+  /** Whose turn it is to move data, and who waits or is unavailable. Absent unless the ring has `handover`. */
+  readonly handover?: MoveStatus
 }
 
 /** Responds with a {@link RingSummaryJson} for every ring in the store, sorted by key. */
@@ -65,13 +68,26 @@ export function listRings(node: AdminNode, servers?: ServerFacts): Promise<Respo
 }
 
 /** Responds with a {@link RingJson}. Throws a {@link ProblemError} if the key does not hold a ring. */
-export function getRing(node: AdminNode, key: string, servers?: ServerFacts): Promise<Response> {
+export async function getRing(node: AdminNode, key: string, servers?: ServerFacts): Promise<Response> {
   const ring = ringOf(node, key, servers)
   const { view } = ring
   const remembered = rememberedIn(node, key, view)
-  const fields = { ...ringFields(key, view), ...assumedTimeoutJson(ring), ...(remembered.length > 0 && { remembered }) }
+  const handover = await moveStatusOf(node, key, view)
+  const fields = {
+    ...ringFields(key, view),
+    ...assumedTimeoutJson(ring),
+    ...(remembered.length > 0 && { remembered }),
+    ...(handover && { handover }),
+  }
   return jsonResponse(objectText(fields, { instances: arrayText(view.instances, (each) => instanceJson(each, view)) }))
 }
+
+/** Asks the instances of a ring for the status of its moves. Resolves with `undefined` unless it has `handover`. */
+export const moveStatusOf = async (
+  node: AdminNode,
+  key: string,
+  view: AdminRingView,
+): Promise<MoveStatus | undefined> => (hasHandover(view) ? node.ring(key).moveStatus() : undefined)
 
 /** Converts a ring snapshot to its API form. */
 export const ringViewJson = (key: string, view: AdminRingView): RingJson => ({
@@ -133,42 +149,53 @@ export interface ReplicaJson {
   readonly state: string
 }
 
+/** A request to remove an instance. */
+export interface Removal {
+  readonly instance: string
+  /** Whether to remove the instance even if it seems to be running. */
+  readonly force: boolean
+  /** With `handover`, whether to go on although too few instances are running to restore every write. */
+  readonly acceptLoss: boolean
+}
+
 /** Logs the removal of an instance that a client requested. */
-export type ForgetLog = (fields: { readonly ring: string; readonly instance: string; readonly force: boolean }) => void
+export type ForgetLog = (fields: { readonly ring: string } & Removal) => void
 
 /**
- * Handles `POST /api/v1/rings/{key}/forget` with the body `{"instance", "force"?}`. Responds with 204, or throws a
- * {@link ProblemError}: 404 for an unknown instance, 409 for a running one.
+ * Handles `POST /api/v1/rings/{key}/forget` with the body `{"instance", "force"?, "acceptLoss"?}`. Responds with 204,
+ * or throws a {@link ProblemError}: 404 for an unknown instance, 409 for a running one or a blocked move.
  */
 export async function forget(node: AdminNode, key: string, body: unknown, log: ForgetLog): Promise<Response> {
-  const { instance, force = false, ...others }: Record<string, unknown> = Object(body)
+  const { instance, force = false, acceptLoss = false, ...others }: Record<string, unknown> = Object(body)
   if (typeof instance !== 'string')
     throw new ProblemError('request-invalid', 'the body must be {"instance": ID}, with the ID of an instance', {
       path: '$.instance',
     })
   const [unknown] = Object.keys(others)
   if (unknown !== undefined) {
-    const detail = `${JSON.stringify(unknown)}: ${noSuchName('field', unknown, ['instance', 'force'])}`
+    const detail = `${JSON.stringify(unknown)}: ${noSuchName('field', unknown, ['instance', 'force', 'acceptLoss'])}`
     throw new ProblemError('request-invalid', detail, { path: '$' })
   }
   if (typeof force !== 'boolean')
     throw new ProblemError('request-invalid', 'force must be true or false', { path: '$.force' })
-  await forgetInstance(node, key, instance, force, log)
+  if (typeof acceptLoss !== 'boolean')
+    throw new ProblemError('request-invalid', 'acceptLoss must be true or false', { path: '$.acceptLoss' })
+  await forgetInstance(node, key, { instance, force, acceptLoss }, log)
   return new Response(null, { status: 204 })
 }
 
 /**
- * Removes an instance. Throws a {@link ProblemError} if it is unknown, or if it seems to be running and `force` is not
- * set.
+ * Removes an instance, after moving its data if the ring has `handover`. Throws a {@link ProblemError} if it is
+ * unknown, if it seems to be running and `force` is not set, or if the move fails.
  */
 export async function forgetInstance(
   node: AdminNode,
   key: string,
-  id: string,
-  force: boolean,
+  removal: Removal,
   log: ForgetLog,
   howToForce = 'force the removal (--force)',
 ): Promise<void> {
+  const { instance: id, force, acceptLoss } = removal
   const ring = ringOf(node, key)
   const instance = ring.view.instances.find((each) => each.id === id)
   // Exclude this member, which is often named after the instance's host. Its own instances are protected by recent
@@ -180,13 +207,19 @@ export async function forgetInstance(
       throw new ProblemError('instance-healthy', `${refusal}, or ${howToForce}`, { instance: id })
   }
   try {
-    await node.ring(key).forget(id, { evenIfHealthy: force })
+    await node.ring(key).forget(id, { evenIfHealthy: force, acceptLoss })
   } catch (error) {
     throw asProblem(
       error,
-      { INSTANCE_UNKNOWN: 'instance-unknown', INSTANCE_HEALTHY: 'instance-healthy' },
-      { instance: id },
+      {
+        INSTANCE_UNKNOWN: 'instance-unknown',
+        INSTANCE_HEALTHY: 'instance-healthy',
+        MOVE_BLOCKED: 'move-blocked',
+        MOVE_FAILED: 'move-failed',
+        MOVE_UNSUPPORTED: 'move-unsupported',
+      },
+      { instance: id, force },
     )
   }
-  log({ ring: key, instance: id, force })
+  log({ ring: key, ...removal })
 }

@@ -1,6 +1,6 @@
 /** The input of the checks. */
 import type { Member } from '@hearsay/membership'
-import type { PartitionRingDesc, Reading } from '@hearsay/ring'
+import type { MoveStatus, PartitionRingDesc, Reading } from '@hearsay/ring'
 import type { AdminRingView } from '../admin-node.ts'
 
 export type MemberFacts = Pick<Member, 'name' | 'address' | 'status' | 'incarnation'>
@@ -46,6 +46,8 @@ export interface RingFacts {
   readonly partitionRing?: PartitionRingFacts | undefined
   /** Whether the configuration sends writes only to partitions, or `undefined` if it does not specify this. */
   readonly ingestStorage?: boolean | undefined
+  /** The status of the moves of a ring with `handover`, if a member has reported it. */
+  readonly moves?: MoveStatus | undefined
 }
 
 export interface PartitionRingFacts {
@@ -71,6 +73,8 @@ export interface MemberView {
   readonly members: readonly MemberFacts[]
   /** Names of the members that this member cannot connect to directly. */
   readonly brokenLinks?: readonly string[] | undefined
+  /** The status of the moves in the rings that this member takes part in, by ring key. */
+  readonly moves?: ReadonlyMap<string, MoveStatus> | undefined
   /** Ring entries by ring key and instance ID, or `undefined` if the member replicates no store. */
   readonly rings: ReadonlyMap<string, ReadonlyMap<string, EntryFacts>> | undefined
 }

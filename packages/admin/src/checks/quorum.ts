@@ -1,9 +1,11 @@
 /** Checks whether reads and writes in a ring still reach a majority of replicas. */
+import type { InstanceView } from '@hearsay/ring'
 import { operationMasks } from '../dskit/operations.ts'
 import { isIngesterRing } from './components.ts'
 import type { RingFacts } from './facts.ts'
 import type { Quorum } from './findings.ts'
-import { needsQuorum } from './ring-health.ts'
+import { hasHandover, isEmpty } from './handover-marks.ts'
+import { isKept, needsQuorum } from './ring-health.ts'
 
 /** The ring operation for writes. The distributors of Mimir and Loki do not replace a replica that is leaving. */
 const write = operationMasks['write-no-extend']
@@ -12,10 +14,28 @@ const write = operationMasks['write-no-extend']
 export function quorumOf(ring: RingFacts): Quorum | undefined {
   const { view } = ring
   if (!needsQuorum(ring) || view.tokenCount === 0) return undefined
+  if (hasHandover(view)) return quorumWithHandover(ring)
   // Distributors write to a shuffle shard, which omits read-only ingesters.
   const readOnly = view.instances.filter(({ isReadOnly }) => isReadOnly && isIngesterRing(ring.key))
   const writable = view.without(new Set(readOnly.map(({ id }) => id)))
   return { reads: succeeds(() => view.replicationSet(operationMasks.read)), writes: servesAllKeys(writable) }
+}
+
+/**
+ * With `handover`, an instance that joins or leaves costs no key a replica, and reads need the same replicas as writes.
+ * A restarted instance that copies its keys does cost one, but only the status of the moves tells it from a new one.
+ */
+function quorumWithHandover({ view, moves }: RingFacts): Quorum | undefined {
+  const unavailable = new Set(moves?.unavailable)
+  const isJoining = (each: InstanceView): boolean => isEmpty(each) && !unavailable.has(each.id)
+  const isLeaving = (each: InstanceView): boolean =>
+    each.state === 'LEAVING' && each.isHeartbeatHealthy && !isKept(each)
+  const without = (isLeftOut: (each: InstanceView) => boolean): RingFacts['view'] =>
+    view.without(new Set(view.instances.filter(isLeftOut).map(({ id }) => id)))
+  if (view.instances.every(isJoining)) return undefined
+  const holds = servesAllKeys(without((each) => isJoining(each) || isLeaving(each)))
+  // Until a leave has finished, its instance still serves, so a quorum that is lost without it may hold with it.
+  return !holds && view.instances.some(isLeaving) ? undefined : { reads: holds, writes: holds }
 }
 
 /** Whether every key has as many healthy ACTIVE replicas as the ring's clients need. */

@@ -5,7 +5,9 @@ import { checkClocks, isOwnClockSuspect } from './clock-checks.ts'
 import { isGatewayRing, isIngesterRing, isQuorumRing } from './components.ts'
 import type { MemberFacts, RingFacts } from './facts.ts'
 import { byUrgency, counted, type Finding, groupBy, limited, type Quorum, type UnhealthyInstance } from './findings.ts'
+import { hasHandover, isEmpty } from './handover-marks.ts'
 import { memberFinder, possiblyRunning } from './member-finder.ts'
+import { checkMove, checkUnavailable, STOPPED_HOLDER_REMEDY } from './move-checks.ts'
 import { checkPartitions, usesPartitions } from './partition-checks.ts'
 import { settingsGroups } from './published-settings.ts'
 import { describeQuorum, quorumOf, servesAllKeys } from './quorum.ts'
@@ -26,6 +28,7 @@ export function checkRings(rings: readonly RingFacts[], liveMembers: readonly Me
     ...rings.flatMap((ring) =>
       [
         ...checkHealth(ring, rings, liveMembers),
+        ...checkMove(ring),
         ...checkPartitions(ring),
         ...checkEmpty(ring),
         ...checkAddresses(ring),
@@ -84,7 +87,15 @@ function checkHealth(ring: RingFacts, rings: readonly RingFacts[], liveMembers: 
     findings = findings.map((finding) => ({ ...finding, remedy: `${TIMEOUT_REMEDY} ${finding.remedy}` }))
   if (isTooSmall && isQuorumRing(ring.key)) findings.push(replicasTooFew(ring))
   if (restarting.length > 0) findings.push(instancesRestarting(ring, quorum, restarting))
-  return findings
+  // A kept instance that has shut down is unavailable at once, long before its heartbeat is stale.
+  const reported = instances.filter((each) => isStale(ring, each) || (isKept(each) && isRestarting(ring, each)))
+  return [
+    ...findings,
+    ...checkUnavailable(
+      ring,
+      reported.map(({ id }) => id),
+    ),
+  ]
 }
 
 /** Whether the servers' timeout is assumed, and every stale instance may be running. */
@@ -152,12 +163,20 @@ const replicasTooFew = (ring: RingFacts): Finding => ({
 })
 
 function quorumRemedy(ring: RingFacts, failing: readonly InstanceView[]): string {
+  if (hasHandover(ring.view)) return quorumRemedyWithHandover(ring, failing)
   if (failing.length > 0)
     return 'Rule out a network partition. Then restart these instances, or forget those that are permanently gone. Pause any rollout until then.'
   const replicas = ring.reading.replicationFactor
   return lacksZones(ring)
     ? `Run instances in ${replicas} zones, turn zone awareness off, or lower replication_factor.`
     : `Start more instances, or lower replication_factor from ${replicas}.`
+}
+
+/** The settings of such a ring cannot be changed, and a running instance without data must not be restarted. */
+function quorumRemedyWithHandover(ring: RingFacts, failing: readonly InstanceView[]): string {
+  if (failing.some((each) => isStale(ring, each) || !isEmpty(each))) return STOPPED_HOLDER_REMEDY
+  if (failing.length > 0) return 'Wait until these instances have copied their data. If they do not, check their logs.'
+  return lacksZones(ring) ? `Run instances in ${ring.reading.replicationFactor} zones.` : 'Start more instances.'
 }
 
 const quorumLost = (
@@ -226,8 +245,9 @@ function instancesUnhealthy(
         'No action is needed: lookups skip an unreachable instance, and it is removed after autoForgetAfterMs unless it returns.',
       instances,
     }
-  const gone =
-    'Rule out a network partition. Then restart any instance that has no live member, or forget it if it is permanently gone.'
+  const gone = hasHandover(ring.view)
+    ? STOPPED_HOLDER_REMEDY
+    : 'Rule out a network partition. Then restart any instance that has no live member, or forget it if it is permanently gone.'
   const stuck = isClockSuspect
     ? OWN_CLOCK_REMEDY
     : 'An instance whose member is alive registers again when forgotten: check its log and its clock, and that heartbeat_timeout exceeds its heartbeat_period.'
@@ -247,8 +267,8 @@ function instancesUnhealthy(
  * tokens.
  */
 function checkEmpty(ring: RingFacts): Finding[] {
-  const isEmpty = usesPartitions(ring) ? ring.view.instances.length === 0 : ring.view.tokenCount === 0
-  return isIngesterRing(ring.key) && isEmpty ? [ringEmpty(ring)] : []
+  const isRingEmpty = usesPartitions(ring) ? ring.view.instances.length === 0 : ring.view.tokenCount === 0
+  return isIngesterRing(ring.key) && isRingEmpty ? [ringEmpty(ring)] : []
 }
 
 export const ringEmpty = ({ key, view }: RingFacts): Finding => ({

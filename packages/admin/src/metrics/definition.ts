@@ -1,5 +1,6 @@
 /** Metric definitions: a name, a type, a help text and a function that reads the values from a node's counters. */
 import type { HistogramCounts } from '@hearsay/kv'
+import type { MoveMetrics } from '@hearsay/ring'
 import type { AdminNode, AdminNodeMetrics } from '../admin-node.ts'
 import type { RingFacts } from '../checks/facts.ts'
 import type { MeasuredRings } from './labels.ts'
@@ -8,6 +9,8 @@ import type { MeasuredRings } from './labels.ts'
 export interface Snapshot extends AdminNodeMetrics, MeasuredRings {
   readonly node: AdminNode
   readonly rings: readonly RingFacts[]
+  /** The rings with `handover`. */
+  readonly moves: readonly (readonly [key: string, metrics: MoveMetrics])[]
 }
 
 /** One value with its labels. A histogram has several series, named by a suffix. */

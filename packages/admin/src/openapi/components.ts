@@ -173,6 +173,20 @@ const rings: Readonly<Record<string, Schema>> = {
     at: moment,
     instances: listOf(ref('Instance')),
     'remembered?': meaning(listOf(text), 'Instances that no server has confirmed since the last break in contact'),
+    'handover?': ref('MoveStatus'),
+  }),
+  MoveStatus: object({
+    'move?': object({
+      kind: oneOf('join', 'leave', 'refill', 'spread'),
+      instance: meaning(text, 'The instance whose turn it is'),
+      member: meaning(text, 'The member that runs the move'),
+      'progress?': meaning(
+        object({ items: count, bytes: count }),
+        'Copied so far; absent if that member does not respond',
+      ),
+    }),
+    waiting: meaning(listOf(text), 'Running instances that wait for their turn to join or to refill'),
+    unavailable: meaning(listOf(text), 'Instances that have keys, and are stopped or lack their data'),
   }),
   Instance: object({
     ...instance,

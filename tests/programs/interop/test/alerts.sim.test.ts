@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { lastWriterMap, register } from '@hearsay/kv'
-import type { HearsayNode, NodeOptions } from '@hearsay/node'
+import { defineRing, type HearsayNode, type NodeOptions } from '@hearsay/node'
 import { afterEach, expect, it } from 'vitest'
 import { RecordedCluster } from '../src/recorded-metrics.ts'
 
@@ -63,6 +63,31 @@ it('GossipMembersDead and RingInstancesSilent fire when a ring member crashes', 
     await cluster.minutes(1)
     cluster.kill(d!)
   }))
+
+/** Joins a ring with handover, in which every instance has one item. */
+const joinStore = (node: HearsayNode): Promise<void> =>
+  node
+    .ring(defineRing('store', { replicationFactor: 3 }))
+    .join({ keepOnLeave: false, handover: { read: () => ['item'], write() {}, drop() {} } })
+
+it('no alert fires while a ring with handover grows and shrinks', () =>
+  alertsAfter([], async (members) => {
+    await cluster.finish(Promise.all(members.map((node) => joinStore(node))))
+    await cluster.minutes(1)
+    await cluster.stop(members[3]!)
+  }))
+
+it('RingInstancesUnavailable and RingMoveStuck fire when an instance cannot join, because two of three have crashed', () =>
+  alertsAfter(
+    ['GossipMembersDead', 'RingInstancesSilent', 'RingInstancesUnavailable', 'RingMoveStuck'],
+    async ([a, b, c, d]) => {
+      for (const node of [a!, b!, c!]) await cluster.finish(joinStore(node))
+      for (const node of [b!, c!]) cluster.kill(node)
+      const keepJoining = (): void => void joinStore(d!).catch(() => cluster.world.schedule(100, keepJoining))
+      keepJoining()
+    },
+    { minutes: 18 },
+  ))
 
 it('GossipMemberOverloaded and GossipMembersFlap fire when a member receives no packets', () =>
   alertsAfter(

@@ -1,0 +1,19 @@
+/** What the entries of a ring show about `handover`. */
+import type { InstanceView } from '@hearsay/ring'
+import type { AdminRingView } from '../admin-node.ts'
+
+/** The key in `versions` of an instance with `handover`. Its value says which data the instance has. */
+const HANDOVER_COMPONENT = 0x6865_6177n
+const NO_DATA = 1n
+/** The instance has data from before the ring had `handover`, which the entries still place. */
+const UNPLACED = 2n
+
+/** Whether moves place the ring's keys. That starts when all instances of an older ring have the hooks. */
+export function hasHandover({ instances }: Pick<AdminRingView, 'instances'>): boolean {
+  const holders = instances.filter(({ tokens }) => tokens.length > 0)
+  const hasPlacedData = ({ versions }: InstanceView): boolean => (versions.get(HANDOVER_COMPONENT) ?? 0n) > UNPLACED
+  return holders.some(hasPlacedData) || (holders.length > 0 && holders.every(isEmpty))
+}
+
+/** Whether an instance with `handover` is yet to copy its data. */
+export const isEmpty = ({ versions }: InstanceView): boolean => versions.get(HANDOVER_COMPONENT) === NO_DATA
