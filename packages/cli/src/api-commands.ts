@@ -12,7 +12,7 @@ import type {
   RingSummaryJson,
   TimelineJson,
 } from '@hearsay/admin/internal'
-import { reasons } from '@hearsay/admin/internal/client'
+import { describeMoves, reasons } from '@hearsay/admin/internal/client'
 import { type Client, keyPath, RefusedError } from './client.ts'
 import { codecIds } from './codec-ids.ts'
 import { CommandError, exitCodes } from './errors.ts'
@@ -133,7 +133,9 @@ export async function ringList(client: Client, view: View): Promise<string> {
 
 export async function ringShow(client: Client, key: string, view: View): Promise<string> {
   const answer = await client.json<RingJson>(`/api/v1/rings/${encodeURIComponent(key)}`)
-  return view.json ? jsonLine(answer) : ringTable(answer, view.colour)
+  if (view.json) return jsonLine(answer)
+  const moves = answer.handover ? `${printable(describeMoves(answer.handover).join(' '))}\n` : ''
+  return ringTable(answer, view.colour) + moves
 }
 
 const replicaColumns: readonly Column<ReplicaJson>[] = [

@@ -281,15 +281,20 @@ function addClusterCommands(
   withConnection(program.command('forget <ring> <instance> [seed...]'), '3s')
     .description('remove a permanently stopped instance from a ring; uses a daemon unless a seed or --config is given')
     .option('--force', 'remove the instance even if it is healthy or its member is alive')
+    .option('--accept-loss', 'in a ring with handover, go on although writes may be lost with stopped instances')
     .action(async (ring: string, instance: string, seeds: string[], _: object, self: Command) => {
-      const options = self.optsWithGlobals<ConnectionFlags & GlobalOptions & { readonly force?: boolean }>()
+      const options = self.optsWithGlobals<
+        ConnectionFlags & GlobalOptions & { readonly force?: boolean; readonly acceptLoss?: boolean }
+      >()
       const { forget, forgetThroughDaemon, forgottenText } = await import('./doctor/forget.ts')
-      const request = { ring, instance, force: options.force ?? false }
+      const request = { ring, instance, force: options.force ?? false, acceptLoss: options.acceptLoss ?? false }
       // Any connection option selects direct mode, so that omitting the seed by mistake cannot send the removal to a
       // local daemon.
       const isDirect =
         seeds.length > 0 ||
-        Object.keys(self.opts()).some((name) => name !== 'force' && self.getOptionValueSource(name) === 'cli')
+        Object.keys(self.opts()).some(
+          (name) => !['force', 'acceptLoss'].includes(name) && self.getOptionValueSource(name) === 'cli',
+        )
       if (isDirect) warnOfDaemonOptions(program, 'forget with a seed or a connection option', io)
       if (isDirect) await forget(await connect(seeds, options), request)
       else await forgetThroughDaemon(clientOf(options, io), request)

@@ -1,5 +1,6 @@
 /** Host access for the commands: standard input, files, HTTP requests, time and random numbers. */
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import {
   closeSync,
   existsSync,
@@ -76,6 +77,20 @@ export const fileExists = (path: string): boolean => existsSync(path)
 
 /** Generates an encryption key in base64. */
 export const randomKey = (sizeBytes: number): string => randomBytes(sizeBytes).toString('base64')
+
+/** Returns this machine's address on the route to an IP address, which may be in brackets. Sends no packet. */
+export async function localAddressTowards(host: string): Promise<string> {
+  const { createSocket } = await import('node:dgram')
+  const socket = createSocket(host.includes(':') ? 'udp6' : 'udp4')
+  try {
+    // Any port selects the same route.
+    socket.connect(1, host.replace(/^\[|\]$/g, ''))
+    await once(socket, 'connect')
+    return socket.address().address
+  } finally {
+    socket.close()
+  }
+}
 
 /**
  * Sends a request and resolves when the headers of its response arrive. It avoids `fetch`, whose start takes longer

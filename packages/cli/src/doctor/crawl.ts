@@ -14,6 +14,7 @@ import {
 import { type FetchOptions, fetchStateAt, seedAddresses } from '@hearsay/discovery/internal'
 import { asUnixMs } from '@hearsay/kv'
 import { type InstanceDesc, PartitionRingDesc, partitionRingDesc, RingDesc, ringDesc } from '@hearsay/ring'
+import { decodeMoveReport } from '@hearsay/ring/internal'
 import { Keyring, type PushPull } from '@hearsay/wire'
 import type { Connection } from '../connection.ts'
 import { ringSettings } from '../ring-settings.ts'
@@ -190,6 +191,7 @@ class Crawler implements Crawl {
       lacksLabel,
       members,
       brokenLinks: state.brokenLinks,
+      moves: decodeMoveReport(state.moves ?? ''),
       rings: rings && new Map(entries),
     })
   }

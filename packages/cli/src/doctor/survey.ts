@@ -2,6 +2,7 @@
 import { isIngesterRing, liveMembersOf, type Survey } from '@hearsay/admin/internal'
 import type { Config } from '@hearsay/config'
 import { runsHearsay } from '@hearsay/membership/internal'
+import type { MoveStatus } from '@hearsay/ring'
 import type { Connection } from '../connection.ts'
 import { CommandError, exitCodes } from '../errors.ts'
 import { printable } from '../output.ts'
@@ -47,6 +48,7 @@ export async function takeSurvey(connection: Connection, namedRings: readonly st
     ...ring,
     store: stored.blockOf(ring.key)?.store ?? 'memberlist',
     entries: entriesOf(found.get(ring.key)!),
+    moves: movesIn(views, ring.key),
   }))
   const expectedRings = [
     ...new Set([...namedRings, ...overriddenRings(connection.overrides), ...configuredRings(config)]),
@@ -70,6 +72,19 @@ export async function takeSurvey(connection: Connection, namedRings: readonly st
     assumedPrimary: stored.assumedPrimary,
   }
   return { survey, crawled, stored }
+}
+
+/**
+ * Returns the status of a ring's moves. Only the member that runs a move knows its progress, and a member without data
+ * may not know the unavailable instances yet.
+ */
+function movesIn(views: Survey['views'], key: string): MoveStatus | undefined {
+  const reports = views.flatMap(({ moves }) => moves?.get(key) ?? [])
+  return (
+    reports.find(({ move }) => move?.progress) ??
+    reports.find(({ unavailable }) => unavailable.length > 0) ??
+    reports[0]
+  )
 }
 
 function noAnswer(seeds: readonly string[], silences: Survey['silences']): CommandError {
