@@ -2,7 +2,7 @@
 import { type Framing, fetchState } from '@hearsay/discovery/internal'
 import { asUnixMs, KvStore } from '@hearsay/kv'
 import type { Member } from '@hearsay/membership'
-import { checkEncryptionKeys, encryptionOf, memberOf, statuses } from '@hearsay/membership/internal'
+import { memberOf, statuses } from '@hearsay/membership/internal'
 import { partitionRingDesc, RingView, ringDesc } from '@hearsay/ring'
 import { propagationDelayTracker, replicaDesc } from '@hearsay/ring/internal'
 import {
@@ -16,6 +16,7 @@ import {
 import { decodeMessage, type SharedState } from '@hearsay/serf'
 import type { TlsOptions } from '@hearsay/transport'
 import type { PushPull } from '@hearsay/wire'
+import { checkEncryptionKeys, encryptionOf } from '@hearsay/wire/internal'
 import { NodeError, throwIfInvalid } from './errors.ts'
 import type { SeedStatus } from './node.ts'
 import type { NodeOptions, TransportSource } from './options.ts'

@@ -17,11 +17,9 @@ import {
 } from '@hearsay/membership'
 import {
   Admission,
-  checkEncryptionKeys,
   checkTags,
   checkZone,
   defaultName,
-  encryptionOf,
   ownMeta,
   refusedSeeds,
   type TuningOverrides,
@@ -66,6 +64,7 @@ import {
   ipProblem,
   portRangeProblems,
 } from '@hearsay/transport/internal'
+import { checkEncryptionKeys, encryptionOf } from '@hearsay/wire/internal'
 import { type NodeError, throwIfInvalid } from './errors.ts'
 
 /** A preset that selects the transport and the defaults for timing and limits. */

@@ -8,7 +8,7 @@ import { Keyring } from '@hearsay/wire'
 import { ingesters } from './contracts.js'
 
 const { NAME, ZONE, HOST = '127.0.0.1', PORT = 7946, SEEDS, CLUSTER_KEY } = process.env
-const keyring = new Keyring(CLUSTER_KEY ? [Buffer.from(CLUSTER_KEY, 'base64')] : []) // a key is needed beyond loopback
+const keyring = new Keyring(CLUSTER_KEY) // a key is needed beyond loopback
 const transport = tcpTransport({ bindAddress: HOST, bindPort: Number(PORT) })
 export const memberlist = new Memberlist({ name: NAME, transport, encryption: { keyring } })
 export const messaging = new Messaging(memberlist)

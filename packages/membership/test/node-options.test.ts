@@ -1,9 +1,8 @@
 // The membership options that nodes share: tags, encryption keys and the zone.
 import { OptionProblems } from '@hearsay/runtime/internal'
-import { MAX_KEYS } from '@hearsay/wire/internal'
+import { checkEncryptionKeys, encryptionOf, MAX_KEYS } from '@hearsay/wire/internal'
 import { expect, it } from 'vitest'
 import { checkTags } from '../src/io/member-tags.ts'
-import { checkEncryptionKeys, encryptionOf } from '../src/node/encryption-options.ts'
 import { checkZone, zonePlace } from '../src/node/zone-options.ts'
 
 const key = new Uint8Array(16)

@@ -7,6 +7,7 @@ import { type CipherGCMTypes, createCipheriv, createDecipheriv, createHash, type
 import { concatBytes, equalBytes } from '@hearsay/encoding/internal'
 import { brandError, brandValue, isIteration } from '@hearsay/runtime/internal'
 import { assertBytes, invalidCall, isArrayLike, kindOf } from './byte-arguments.ts'
+import { decodeKey, KEY_REMEDY, type Keys, keyProblem, listKeys } from './key-text.ts'
 import { labelBytes } from './label.ts'
 import { MAX_FRAME_BYTES, MAX_KEYS } from './limits.ts'
 import { MessageType, plainBytes } from './messages.ts'
@@ -60,15 +61,9 @@ export function encryptionOverheadBytes(encryption: Encryption | undefined): num
   return ENCRYPTION_OVERHEAD_BYTES[encryption.version ?? 1]
 }
 
-/** Valid key lengths, for AES-128, AES-192 and AES-256. */
-export const KEY_LENGTHS_BYTES: readonly number[] = [16, 24, 32]
-
 /** Stable codes of {@link KeyringError}. */
 export type KeyringErrorCode =
-  /**
-   * A key is not 16, 24 or 32 bytes, or is text. Fix: generate one with `randomBytes(32)`, and decode text with
-   * `Buffer.from(text, 'base64')`.
-   */
+  /** A key is not 16, 24 or 32 bytes, or its text is not base64. Fix: generate one with `openssl rand -base64 32`. */
   | 'KEY_LENGTH'
   /** The key is not in the keyring. Fix: `add` it first. */
   | 'UNKNOWN_KEY'
@@ -99,7 +94,7 @@ export class KeyringError extends Error {
  * To rotate a key in a running cluster, `add` the new key on every member, then `use` it on every member, then `remove`
  * the old one.
  *
- * Keys are bytes: decode text with `Buffer.from(text, 'base64')`. A printed keyring shows only fingerprints.
+ * A key is bytes or base64 text. A printed keyring shows only fingerprints.
  */
 export class Keyring {
   static {
@@ -125,11 +120,14 @@ export class Keyring {
   /** Frozen, because `keys()` returns it, and emptying it would turn encryption off. */
   #keys: readonly Uint8Array[] = Object.freeze([])
 
-  /** The first key is the primary key. Throws {@link KeyringError} `KEY_LENGTH` or `TOO_MANY_KEYS`. */
-  constructor(keys: readonly Uint8Array[] = []) {
-    if (typeof keys === 'string' || ArrayBuffer.isView(keys))
-      throw new KeyringError('KEY_LENGTH', `a keyring takes a list of keys, such as [${DECODE}], not ${kindOf(keys)}`)
-    for (const key of keys) this.add(key)
+  /**
+   * The first key is the primary key. Text may list several keys, separated by commas, and an unset or empty variable
+   * counts as no key. Throws {@link KeyringError} `KEY_LENGTH` or `TOO_MANY_KEYS`.
+   */
+  constructor(keys: Keys = []) {
+    if (ArrayBuffer.isView(keys))
+      throw new KeyringError('KEY_LENGTH', `a keyring takes a list of keys or base64 text, not ${kindOf(keys)}`)
+    for (const key of listKeys(keys)) this.add(key)
   }
 
   get size(): number {
@@ -155,11 +153,11 @@ export class Keyring {
    * Adds a copy of a key, unless it is already present. The first key added becomes the primary key. Throws the same
    * errors as the constructor.
    */
-  add(key: Uint8Array): void
-  add(key: Uint8Array, surplus?: unknown, collection?: unknown): void {
-    assertOneKey('keyring.add()', key, surplus, collection)
-    key = keyBytes(key, 'KEY_LENGTH')
-    checkKeyLength(key)
+  add(key: string | Uint8Array): void
+  add(given: string | Uint8Array, surplus?: unknown, collection?: unknown): void {
+    assertOneKey('keyring.add()', given, surplus, collection)
+    const key = keyBytes(given, 'KEY_LENGTH')
+    assertValidKey(key, 'KEY_LENGTH')
     if (this.#has(key)) return
     if (this.#keys.length >= MAX_KEYS)
       throw new KeyringError('TOO_MANY_KEYS', `a keyring holds at most ${MAX_KEYS} keys; remove one first`)
@@ -167,17 +165,21 @@ export class Keyring {
   }
 
   /** Makes an installed key the primary key. Throws `UNKNOWN_KEY`. */
-  use(key: Uint8Array): void {
-    key = keyBytes(key, 'UNKNOWN_KEY')
+  use(key: string | Uint8Array): void
+  use(given: string | Uint8Array): void {
+    assertOneKey('keyring.use()', given)
+    const key = keyBytes(given, 'UNKNOWN_KEY')
     if (!this.#has(key)) throw new KeyringError('UNKNOWN_KEY', 'the key is not in the keyring; add it first')
     this.#keys = Object.freeze([...this.#keys.filter((each) => equalBytes(each, key)), ...this.#others(key)])
   }
 
-  /** Removes a key if it is present. Throws `PRIMARY_KEY`, or `KEY_LENGTH` if it is not bytes. */
-  remove(key: Uint8Array): void
-  remove(key: Uint8Array, surplus?: unknown, collection?: unknown): void {
-    assertOneKey('keyring.remove()', key, surplus, collection)
-    key = keyBytes(key, 'KEY_LENGTH')
+  /**
+   * Removes a key if it is present. Throws `PRIMARY_KEY`, or `KEY_LENGTH` if it is neither bytes nor a key in base64.
+   */
+  remove(key: string | Uint8Array): void
+  remove(given: string | Uint8Array, surplus?: unknown, collection?: unknown): void {
+    assertOneKey('keyring.remove()', given, surplus, collection)
+    const key = keyBytes(given, 'KEY_LENGTH')
     const { primary } = this
     if (primary && equalBytes(primary, key))
       throw new KeyringError('PRIMARY_KEY', 'the primary key cannot be removed; use another key first')
@@ -188,7 +190,7 @@ export class Keyring {
    * Replaces all keys atomically. The first becomes the primary key. Throws the same errors as the constructor, and
    * `PRIMARY_KEY` if that would remove the last key, and thereby turn encryption off.
    */
-  replace(keys: readonly Uint8Array[]): void {
+  replace(keys: Keys): void {
     const next = new Keyring(keys ?? []).#keys
     if (next.length === 0 && this.size > 0)
       throw new KeyringError(
@@ -209,23 +211,26 @@ export class Keyring {
 
 /** Identifies a key without revealing it: the first 16 hex digits of its SHA-256 hash. */
 export function keyFingerprint(key: Uint8Array): string {
-  if (typeof key === 'string') throw invalidCall('keyFingerprint()', `takes bytes, not text: pass ${DECODE}`)
+  if (typeof key === 'string')
+    throw invalidCall('keyFingerprint()', "takes bytes, not text: pass Buffer.from(text, 'base64')")
   return createHash('sha256').update(key).digest('hex').slice(0, 16)
 }
 
-const DECODE = "Buffer.from(text, 'base64')"
-
-function assertOneKey(call: string, key: unknown, surplus: unknown, collection: unknown): void {
-  if (surplus !== undefined && !isIteration(key, surplus, collection))
+function assertOneKey(call: string, key: unknown, surplus?: unknown, collection?: unknown): void {
+  const isList = typeof key === 'string' && listKeys(key).length > 1
+  if (isList || (surplus !== undefined && !isIteration(key, surplus, collection)))
     throw invalidCall(call, 'takes one key: call it for each, or call replace(keys)')
 }
 
 /** Returns a copy of a key. Throws if the copy would lose information, as it would by turning letters into zeros. */
 function keyBytes(key: unknown, code: KeyringErrorCode): Uint8Array {
+  if (typeof key === 'string') {
+    assertValidKey(key.trim(), code)
+    return decodeKey(key)
+  }
   if (isArrayLike(key) && Array.from(key).every(isByte)) return Uint8Array.from(key as ArrayLike<number>)
   const found = isArrayLike(key) ? 'a list of other values' : kindOf(key)
-  const remedy = `Decode text with ${DECODE}, or wrap an ArrayBuffer in a Uint8Array. randomBytes(32) makes a new key.`
-  throw new KeyringError(code, `a key must be 16, 24 or 32 bytes, not ${found}. ${remedy}`)
+  throw new KeyringError(code, `a key must be a Uint8Array or base64 text, not ${found}; ${KEY_REMEDY}`)
 }
 
 /** Whether a value is a signed or unsigned byte, possibly in decimal digits, as in the result of `'1,2'.split(',')`. */
@@ -234,9 +239,9 @@ function isByte(value: unknown): boolean {
   return Number.isInteger(byte) && (byte as number) >= -128 && (byte as number) <= 255
 }
 
-function checkKeyLength({ length }: Uint8Array): void {
-  if (!KEY_LENGTHS_BYTES.includes(length))
-    throw new KeyringError('KEY_LENGTH', `a key must have 16, 24 or 32 bytes, not ${length}`)
+function assertValidKey(key: string | Uint8Array, code: KeyringErrorCode): void {
+  const problem = keyProblem(key)
+  if (problem) throw new KeyringError(code, `the key ${problem}; ${KEY_REMEDY}`)
 }
 
 /* Encrypted bodies. */

@@ -1,7 +1,9 @@
 /** Internals for the other packages of hearsay, and for tests. They may change with every release. */
 
 export { cidrProblem, isAddressText, mappedIp, parseIp } from './address.ts'
-export { encryptionOverheadBytes, isFrameTooLarge, KEY_LENGTHS_BYTES, keyFingerprint } from './encryption.ts'
+export { encryptionOverheadBytes, isFrameTooLarge, keyFingerprint } from './encryption.ts'
+export { checkEncryptionKeys, encryptionOf } from './encryption-options.ts'
+export { decodeKey, keyProblem } from './key-text.ts'
 export { labelBytes, labelOverheadBytes } from './label.ts'
 export {
   MAX_COMPOUND_PARTS,

@@ -23,17 +23,17 @@ afterEach(() => void vi.restoreAllMocks())
 
 describe('a keyring', () => {
   it.each<[string, unknown]>([
-    ['a passphrase of 32 letters', passphrase],
+    ['a passphrase', 'correct-horse-battery-staple-ok!'],
     ['16 digits', '1234567890123456'],
-    ['base64', base64],
+    ['base64 without its padding', base64.slice(0, -1)],
     ['a list of letters', [...passphrase]],
     ['a list with gaps', new Array(32)],
     ['wider numbers', new Uint16Array(16).fill(256)],
     ['fractions', new Float64Array(16).fill(0.5)],
     ['an ArrayBuffer', key.buffer],
     ['a number', 32],
-    ['an unset variable', undefined],
-  ])('refuses %s, and shows how to decode a key without repeating it', (_, given) => {
+    ['null', null],
+  ])('refuses %s, and shows how to generate a key without repeating it', (_, given) => {
     const keyring = new Keyring([key])
     const calls: [string, () => unknown][] = [
       ['KEY_LENGTH', () => new Keyring([untyped(given)])],
@@ -44,14 +44,14 @@ describe('a keyring', () => {
     ]
     for (const [code, call] of calls) {
       const error = errorOf(call)
-      expect(error).toMatchObject({ code, message: expect.stringContaining("Buffer.from(text, 'base64')") })
+      expect(error).toMatchObject({ code, message: expect.stringContaining('openssl rand -base64 32') })
       if (typeof given === 'string') expect(inspect(error)).not.toContain(given.slice(0, 8))
     }
     expect(keyring.keys()).toEqual([key])
   })
 
-  it.each([passphrase, '', key])('refuses a key in the place of the list (%#)', (given) => {
-    expect(() => new Keyring([key]).replace(untyped(given))).toThrow('takes a list of keys')
+  it('refuses bytes in the place of the list', () => {
+    expect(() => new Keyring([key]).replace(untyped(key))).toThrow('takes a list of keys')
   })
 
   it.each<[string, unknown]>([

@@ -80,3 +80,36 @@ describe('a keyring', () => {
     expect(keyFingerprint(key(7))).toBe('2f4ff75e744865f2')
   })
 })
+
+describe('keys as text', () => {
+  const [old, next] = [new Uint8Array(32).fill(1), new Uint8Array(24).fill(2)]
+  const [OLD, NEW] = [old, next].map((bytes) => Buffer.from(bytes).toString('base64')) as [string, string]
+
+  it.each([
+    [`${OLD},${NEW}`],
+    [` ${OLD}, ${NEW}\r\n`],
+    [`${OLD}\n${NEW}`],
+    [[OLD, next]],
+    [[`${OLD},${NEW}`, undefined]],
+  ])('a keyring reads every key of %j', (keys) => {
+    expect(new Keyring(keys).keys()).toEqual([old, next])
+    const replaced = new Keyring(NEW)
+    replaced.replace(keys)
+    expect(replaced.keys()).toEqual([old, next])
+  })
+
+  it.each([[undefined], [''], [[undefined]], [['']]])('%j is no key, and cannot replace a key', (keys) => {
+    expect(new Keyring(keys).size).toBe(0)
+    expect(codeOf(() => new Keyring(OLD).replace(keys!))).toBe('PRIMARY_KEY')
+  })
+
+  it('add, use and remove take one key each', () => {
+    const keyring = new Keyring(OLD)
+    for (const call of ['add', 'use', 'remove'] as const)
+      expect(() => keyring[call](`${NEW},${OLD}`)).toThrow('takes one key')
+    keyring.add(`${NEW}\n`)
+    keyring.use(NEW)
+    keyring.remove(OLD)
+    expect(keyring.keys()).toEqual([next])
+  })
+})
