@@ -30,7 +30,7 @@ async function reason(seed: string, ...flags: string[]): Promise<string> {
 
 const key = (fill: number) => `-memberlist.encryption-key=${Buffer.alloc(16, fill).toString('base64')}`
 const silent =
-  'SEED closed the connection without replying; it may use a different cluster label, encryption keys or transport, or be stopping'
+  'SEED closed the connection without replying; it may use a different cluster label, encryption keys or transport, have allowed networks that exclude this member, or be stopping'
 
 describe('an incompatible seed', () => {
   it.each([

@@ -199,7 +199,8 @@ const unknownAnswer = 'did not reply with the memberlist protocol: is another pr
 
 /** Failure reasons for responses that cannot be decoded, by drop reason. */
 const refusals: Partial<Readonly<Record<Drop['reason'], string>>> = {
-  empty: 'closed the connection without replying; it may use a different cluster label',
+  empty:
+    'closed the connection without replying; it may use a different cluster label, or have allowed networks that exclude this host',
   encrypted: 'encrypts, but no key was given',
   'decrypt-failed': 'uses a different encryption key or a different cluster label',
   truncated: 'closed the connection in the middle of its reply',

@@ -148,7 +148,7 @@ export function checkConnections(survey: Survey): Finding[] {
       members: views.filter((other) => views.some((view) => !sees(view, other))).map(({ name }) => name),
       details: limited(lines),
       remedy:
-        'If this lasts for more than a minute, check the network between these members and check them for CPU starvation.',
+        'If this lasts for more than a minute, look for HEARSAY_ADDRESS_NOT_ALLOWED in their logs, check the network between these members, and check them for CPU starvation.',
     },
   ]
 }

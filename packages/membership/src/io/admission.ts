@@ -98,8 +98,13 @@ export class Admission {
     if (this.isLoopbackOnly && !(ip && isLoopback(ip))) return this.#explain(address)
     // A load balancer in front of the members may be outside their networks, which is safe if they authenticate.
     if (this.#isAuthenticated || this.allows(address)) return undefined
+    return this.refusal(`${address} was not contacted`)
+  }
+
+  /** Completes a sentence about an address that is outside the allowed networks with the cause and the remedy. */
+  refusal(what: string): string {
     const networks = this.#options.allowedCidrs?.length ? 'the allowed networks' : 'the private networks'
-    return `${address} was not contacted, because it is outside ${networks}; if it is trusted, list it in allowedCidrs (-memberlist.allowed-cidr)`
+    return `${what}, because it is outside ${networks}; if it is trusted, list it in allowedCidrs (-memberlist.allowed-cidr)`
   }
 
   #problem(path: string, address: string | undefined): readonly OptionProblem[] {

@@ -199,6 +199,14 @@ export class Network implements TransportHandler, StreamNetwork {
   onDrop(reason: TransportDropReason, peer: Address | undefined, detail: string, isUnrecognized = false): void {
     this.counters.drops.add(isUnrecognized ? 'unrecognized' : `transport-${reason}`)
     this.settings.logger?.debug('the transport dropped a packet or stream', { reason, peer, detail })
+    if (reason === 'not-allowed' && peer && !this.admission.allows(peer)) this.warnOfNetwork(peer)
+  }
+
+  /** Reports refused traffic from `peer`, or a `member` at that address that is left out of the member list. */
+  warnOfNetwork(peer: Address, member?: string): void {
+    const message = this.admission.refusal(member ? "a member's address was ignored" : "a peer's address was refused")
+    const fields = { peer, ...(member && { member }), code: 'HEARSAY_ADDRESS_NOT_ALLOWED' } as const
+    this.#warnings.warn(`${member ? 'omitted' : 'not-allowed'} ${hostOf(peer)}`, message, fields)
   }
 
   onWarning(message: string, fields: ProblemFields): void {

@@ -602,7 +602,7 @@ const NOT_MEMBERLIST =
 const meanings: Readonly<Partial<Record<Refusal['reason'], string>>> = {
   // A member that rejects a request closes the connection without replying.
   empty:
-    'closed the connection without replying; it may use a different cluster label, encryption keys or transport, or be stopping',
+    'closed the connection without replying; it may use a different cluster label, encryption keys or transport, have allowed networks that exclude this member, or be stopping',
   'not-encrypted': 'does not encrypt, but this member requires encryption; configure the same encryption keys on both',
   encrypted: 'encrypts, but this member has no key; configure the same encryption keys on both',
   'decrypt-failed': 'encrypts with a key that this member does not have; configure the same encryption keys on both',

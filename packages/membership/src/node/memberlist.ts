@@ -1080,6 +1080,7 @@ export class Memberlist {
         return this.#listeners.notifications.afterQueued(() => this.#calls.settle(effect.request, effect.outcome))
       case 'ignored':
         if (effect.claim && effect.from) this.#listeners.incarnationTooHigh(effect.claim, effect.from)
+        if (effect.omitted) this.#network.warnOfNetwork(effect.omitted.address, effect.omitted.name)
         return this.#counters.ignored.add(effect.reason, effect.times)
       case 'health':
         if (effect.score > 0) this.#settings.logger?.debug('local health changed', { score: effect.score })

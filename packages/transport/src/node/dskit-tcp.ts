@@ -20,7 +20,7 @@ import {
 import { type BindOptions, bindChecks } from './bind-options.ts'
 import { encodePacketFrame, PacketReader, type PacketReaderEvents, streamConnection } from './dskit-packets.ts'
 import { SocketTransport } from './socket-transport.ts'
-import { dialTcp, SocketStream } from './tcp.ts'
+import { SocketStream } from './tcp.ts'
 import { acceptTls, afterDialError, isCertificateRejected, TlsIdentity } from './tls.ts'
 import type { TlsOptions } from './tls-options.ts'
 import { type WaitingPacket, WriterPool } from './writer-pool.ts'
@@ -305,10 +305,10 @@ class DskitTcpTransport extends SocketTransport {
    */
   async #write({ to, payload }: WaitingPacket, connected: () => void): Promise<WriteFailure | undefined> {
     const { packetDialTimeoutMs: timeoutMs = 2000, packetWriteTimeoutMs = 5000 } = this.#options
-    const { tls, connections } = this
+    const { tls } = this
     let socket: Socket
     try {
-      socket = await dialTcp(to, { timeoutMs }, connections, tls)
+      socket = await this.connect(to, { timeoutMs })
     } catch (error) {
       const { code, message } = error as TransportError
       return { reason: code === 'TLS_FAILED' ? 'tls-failed' : 'dial-failed', detail: message }

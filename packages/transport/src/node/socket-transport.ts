@@ -15,6 +15,7 @@ import {
   formatAddress,
   type Lane,
   type Listening,
+  parseAddress,
   type Transport,
   type TransportHandler,
   type TransportStats,
@@ -30,6 +31,7 @@ import {
   isWildcard,
 } from './advertised-address.ts'
 import { type BindOptions, defaultPort } from './bind-options.ts'
+import { DialSources } from './dial-sources.ts'
 import { exposureOf } from './exposure.ts'
 import { InboundConnections } from './inbound-connections.ts'
 import { bindFirstFree, portRangeProblems } from './port-range.ts'
@@ -66,6 +68,8 @@ export abstract class SocketTransport implements Transport {
   protected readonly connections = new Connections()
   /** Transport-specific counters. */
   protected abstract readonly metrics: { outgoing_stream_errors_total: number; accept_errors_total: number }
+  /** Set if the member has allowed networks. */
+  protected sources: DialSources | undefined
   protected tls: TlsIdentity | undefined
   /**
    * Maximum number of connections accepted per event loop turn. Set only by a transport that receives one connection
@@ -89,6 +93,8 @@ export abstract class SocketTransport implements Transport {
   #phase: 'new' | 'opening' | 'open' | 'closed' = 'new'
   #opening: Promise<unknown> = Promise.resolve()
   #closing: Promise<void> | undefined
+  /** Whether `close` has destroyed the connections. Until then, the last packets may still be dialled. */
+  #isReleased = false
   #handler: TransportHandler | undefined
 
   /** Throws {@link TransportError} `OPTION_UNKNOWN`, `OPTION_INVALID`, or `INVALID_ADDRESS` for addresses and ports. */
@@ -153,7 +159,7 @@ export abstract class SocketTransport implements Transport {
       const socket = await this.#dials.within(to, options, async () => {
         // The transport may have closed while the dial was queued.
         if (this.#phase !== 'open') throw notOpen(to)
-        return dialTcp(to, options, this.connections, this.tls)
+        return this.connect(to, options)
       })
       if (this.#isClosed()) {
         socket.destroy()
@@ -182,11 +188,20 @@ export abstract class SocketTransport implements Transport {
       const { closed } = await this.#stopListening()
       await this.finishSending()
       await this.#inbound.idle(FINISH_MS)
+      this.#isReleased = true
       await Promise.all([this.#release(), closed])
       this.#handler = undefined
       this.counters.reportTo(undefined)
     })
     return this.#closing
+  }
+
+  /** Opens a connection for a stream or a packet. Rejects like {@link dialTcp}. */
+  protected async connect(to: Address, options: DialOptions): Promise<Socket> {
+    const ip = this.sources && parseAddress(to)?.ip
+    const localAddress = ip && (await this.sources?.towards(ip))
+    if (this.#isReleased) throw notOpen(to)
+    return dialTcp(to, { ...options, localAddress }, this.connections, this.tls)
   }
 
   protected abstract sendPacket(to: Address, packet: Uint8Array, lane: Lane): void
@@ -243,12 +258,14 @@ export abstract class SocketTransport implements Transport {
     const advertiseAddress = this.#configuredIp
     const exposure = exposureOf(this.#options)
     const admission = admit?.(exposure)
-    this.#admits = admission?.allows
     if (admission?.isLoopbackOnly && exposure.bindIps.length === 0) this.#ips = [advertiseAddress ?? '127.0.0.1']
     const ips = this.#ips
-    const admitLate = (admit: Admit): void => {
-      this.#admits = admit({ ...exposure, bindIps: ips }).allows
+    const restrictTo = (allows: ReturnType<Admit>['allows']): void => {
+      this.#admits = allows
+      this.sources = allows && new DialSources(ips, allows)
     }
+    restrictTo(admission?.allows)
+    const admitLate = (admit: Admit): void => restrictTo(admit({ ...exposure, bindIps: ips }).allows)
     const isIpv6Only = (ip: string) => ip === '::' && ips.some((other) => isIPv4(other))
     const binds = [
       ...ips.map((ip) => (port: number) => this.#listenTcp(ip, port, isIpv6Only(ip))),

@@ -31,19 +31,19 @@ import { connectTls, dialTlsError, type TlsIdentity } from './tls.ts'
  */
 export function dialTcp(
   to: Address,
-  options: DialOptions,
+  options: DialOptions & { readonly localAddress?: string | undefined },
   connections: Connections,
   tls?: TlsIdentity,
 ): Promise<Socket> {
   const parts = parseAddress(to)
   if (parts === undefined || parts.port === 0) return Promise.reject(invalidAddress(to))
-  const { timeoutMs, signal } = options
+  const { timeoutMs, signal, localAddress } = options
   if (signal?.aborted) return Promise.reject(dialAborted(to, signal))
   return new Promise((resolve, reject) => {
     const socket = untraced(() =>
       tls === undefined
-        ? connect({ host: parts.ip, port: parts.port, allowHalfOpen: true, noDelay: true })
-        : connectTls(parts, tls),
+        ? connect({ host: parts.ip, port: parts.port, localAddress, allowHalfOpen: true, noDelay: true })
+        : connectTls(parts, tls, localAddress),
     )
     socket.pause()
     connections.track(socket)

@@ -203,12 +203,13 @@ const MAX_QUOTED_CHARS = 200
 const socketOptions = { allowHalfOpen: true, noDelay: true }
 
 /** Opens a TLS connection. The socket emits `secureConnect` once the peer is verified. */
-export function connectTls({ ip, port }: AddressParts, identity: TlsIdentity): TLSSocket {
+export function connectTls({ ip, port }: AddressParts, identity: TlsIdentity, localAddress?: string): TLSSocket {
   const servername = identity.sni(ip)
   return nodeTls().connect({
     host: ip,
     port,
     ...socketOptions,
+    ...(localAddress === undefined ? {} : { localAddress }),
     secureContext: identity.current().context,
     ...(servername === undefined ? {} : { servername }),
     rejectUnauthorized: identity.options.insecureSkipVerify !== true,

@@ -13,6 +13,7 @@ import {
   type Transport,
   type TransportStats,
 } from '../transport.ts'
+import { isWildcard } from './advertised-address.ts'
 import { type BindOptions, bindChecks } from './bind-options.ts'
 import { type BindSocket, type BoundSocket, SocketTransport } from './socket-transport.ts'
 
@@ -51,7 +52,7 @@ class UdpTcpTransport extends SocketTransport {
   readonly #wantedBufferBytes: number
   #receiveBufferBytes = 0
   // Invariant: a sender is set exactly if a bound socket reaches its family.
-  /** The sender for each address family, which uses the first bound socket that supports it. */
+  /** The sender for each address family, which uses its first bound socket, preferring the allowed networks. */
   #ipv4: DatagramSender | undefined
   #ipv6: DatagramSender | undefined
 
@@ -90,7 +91,8 @@ class UdpTcpTransport extends SocketTransport {
   protected override bound(sockets: readonly BoundSocket[]): void {
     this.#ipv4 = undefined
     this.#ipv6 = undefined
-    for (const { udp, reachesIpv4, reachesIpv6 } of sockets.filter(isUdp)) {
+    const rank = ({ ip }: BoundUdp): number => (this.sources?.isAllowedSource(ip) === false && !isWildcard(ip) ? 1 : 0)
+    for (const { udp, reachesIpv4, reachesIpv6 } of sockets.filter(isUdp).sort((a, b) => rank(a) - rank(b))) {
       udp.on('error', () => this.metrics.socket_errors_total++)
       udp.on('message', (packet, remote) => this.#packet(packet, remote))
       this.#receiveBufferBytes = enlargeReceiveBuffer(udp, this.#wantedBufferBytes)
@@ -119,6 +121,7 @@ class UdpTcpTransport extends SocketTransport {
 /** A bound UDP socket, and the address families that it can send to. */
 interface BoundUdp extends BoundSocket {
   readonly udp: UdpSocket
+  readonly ip: string
   readonly reachesIpv4: boolean
   readonly reachesIpv6: boolean
 }
@@ -142,6 +145,7 @@ function bindUdp(ip: string, port: number, ipv6Only: boolean): Promise<BoundUdp>
       udp.off('error', fail)
       resolve({
         udp,
+        ip,
         port: udp.address().port,
         reachesIpv4: type === 'udp4' || (ip === '::' && !ipv6Only),
         reachesIpv6: type === 'udp6',
