@@ -234,6 +234,10 @@ function ownRing(node: HearsayNode, key: string, { values, given }: Config, hasH
   const cut = node.address.lastIndexOf(':')
   const host = values['ring.instance-addr'] || node.address.slice(0, cut).replace(/^\[|\]$/g, '')
   const port = values['ring.instance-port'] || node.address.slice(cut + 1)
+  // Daemons that share a port range share a host. Spread-minimizing tokens would take the port for the instance's
+  // number.
+  const sharesHost = given.has('memberlist.bind-port-range') && values['ring.token-generation-strategy'] === 'random'
+  const hostId = sharesHost ? `${hostName()}-${node.address.slice(cut + 1)}` : hostName()
   const forgetAfter = values['ring.auto-forget-unhealthy-periods'] * values['ring.heartbeat-timeout']
   // Leave the factor unset by default, so that the live page infers it as `doctor` does. The ring's own default equals
   // the flag's.
@@ -247,7 +251,7 @@ function ownRing(node: HearsayNode, key: string, { values, given }: Config, hasH
   return node.ring(key, {
     // Avoid `node.name` as the default: with a random suffix, a restarted daemon would not find its previous ring
     // entry.
-    instanceId: values['ring.instance-id'] || values['memberlist.nodename'] || hostName(),
+    instanceId: values['ring.instance-id'] || values['memberlist.nodename'] || hostId,
     hasDefaultId: values['ring.instance-id'] === '',
     hasHostId,
     address: `${isIPv6(host) ? `[${host}]` : host}:${port}`,

@@ -53,7 +53,7 @@ async function startAfter(script: string | undefined, ...flags: string[]) {
       program('hearsayd.js'),
       '-profile=local',
       '-memberlist.bind-addr=127.0.0.1',
-      '-memberlist.bind-port=0',
+      ...(flags.some((flag) => flag.includes('bind-port-range')) ? [] : ['-memberlist.bind-port=0']),
       '-server.http-listen-port=0',
       ...flags,
     ],

@@ -87,7 +87,7 @@ const identity = flagGroup('Identity and addresses', {
   'memberlist.randomize-node-name': {
     kind: bool,
     default: (profile) => profile === 'mimir',
-    help: 'Add a random suffix to the name; under alertmanager, the default name has one unless this is set to false',
+    help: 'Add a random suffix to the name; under alertmanager or with -memberlist.bind-port-range, the default name has one unless this is set to false',
   },
   'memberlist.bind-addr': {
     kind: mapped(list, (addresses) => addresses.map(withLoopbackIp)),
