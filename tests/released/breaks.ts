@@ -31,4 +31,5 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'kept-entries-need-a-data-dir' },
   { changeset: 'changes-state-their-keys' },
   { changeset: 'invalid-seeds-fail-the-start' },
+  { changeset: 'unset-variables-fail-the-start' },
 ]

@@ -327,7 +327,7 @@ describe('a configuration file', () => {
     ['$EMPTY', []],
     ['["$GOSSIP", a]', []],
   ])('warns if all variables in the setting %s are unset', (seeds, warned) => {
-    const content = `target: $GOSSIP\nmemberlist:\n  join_members:${seeds.startsWith('-') ? '\n   ' : ''} ${seeds}\n`
+    const content = `target: a$GOSSIP\nmemberlist:\n  join_members:${seeds.startsWith('-') ? '\n   ' : ''} ${seeds}\n`
     expect(config(content, '-config.expand-env').ignored.filter((setting) => setting !== 'target')).toEqual(warned)
   })
 

@@ -76,13 +76,12 @@ it('an empty file starts a member, with a warning', async () => {
 })
 
 it.each([
-  [' ${UNSET}', 'no value for UNSET'],
   [' ${EMPTY}', 'no value for EMPTY'],
-  [' [$UNSET]', 'no value for UNSET'],
-  [' "${UNSET}"', 'no value for UNSET'],
-  ['\n    - ${UNSET}', 'no value for UNSET'],
-  ['\n    ${UNSET}', 'has no value'],
-  ['\n    - a\n    - dns+${UNSET}.svc:7946', 'no value for UNSET'],
+  [' [$EMPTY]', 'no value for EMPTY'],
+  [' "${EMPTY}"', 'no value for EMPTY'],
+  ['\n    - ${EMPTY}', 'no value for EMPTY'],
+  ['\n    ${EMPTY}', 'has no value'],
+  ['\n    - a\n    - dns+a${EMPTY}.svc:7946', 'no value for EMPTY'],
   ['', 'has no value'],
 ])('join_members:%j causes a warning', async (value, cause) => {
   const { status, err } = await check(`memberlist:\n  join_members:${value}\n  bind_port: 1\n`, '-config.expand-env')

@@ -28,8 +28,9 @@ import {
   unreadParts,
   variableSyntaxOf,
 } from './mimir.ts'
-import { advertisesListener, isServerOnly } from './setting-scopes.ts'
+import { advertisesListener, hearsaySettings, isServerOnly } from './setting-scopes.ts'
 import { whyUnreadable } from './unreadable.ts'
+import { unsetSettings } from './unset-variables.ts'
 import { type Expansion, expandVariables, type MissingVariable } from './variables.ts'
 import { hasOddSpace, repairWhitespace } from './whitespace.ts'
 import { NOT_YAML, readYaml } from './yaml.ts'
@@ -60,6 +61,8 @@ export interface ConfigFile extends Source {
   readonly isOfMimir: boolean
   readonly origin: Origin
   readonly warnings: readonly ConfigWarning[]
+  /** The seeds and the directory of hearsayd's own file, if they use an unset variable. `name` is the flag's. */
+  readonly unset: readonly { readonly name: string; readonly problem: FlagProblem }[]
   /** The root of the parsed YAML document. */
   readonly root: Value
 }
@@ -72,6 +75,7 @@ export const noConfigFile: ConfigFile = {
   isOfMimir: false,
   origin: 'own',
   warnings: [],
+  unset: [],
   root: { kind: 'nothing' },
 }
 
@@ -114,7 +118,9 @@ export function readConfigFile(
     isServerOnly(path, texts, origin === 'page') &&
     // A value from this process's environment, such as `${POD_IP}`, describes this member.
     !supplied.some(({ value, offset }) => texts.includes(value) && line <= lineOf(offset) && lineOf(offset) <= lastLine)
-  const readExcept = (skips: typeof isOfServer) => readSettings(root, skips, place, expansion && missingOn)
+  const isServerFile = origin !== 'own' || isFileOfMimir(root)
+  const readExcept = (skips: typeof isOfServer) =>
+    readSettings(root, isServerFile, skips, place, expansion && missingOn)
   let settings = readExcept(isOfServer)
   if (origin !== 'own' && hasHearsayKey(root)) {
     const values = resolve(settings.assignments)
@@ -144,8 +150,10 @@ export function readConfigFile(
   const ignored = settings.ignored
     .filter((path) => !isReadForRings(root, path))
     .flatMap((path) => (hasServerSettings ? unreadParts(root, path) : path))
+  const unset = expansion && !isServerFile && problems.length === 0 ? unsetSettings(expansion) : []
   return {
     warnings,
+    unset: unset.map(({ name, line, path, message }) => ({ name, problem: { flag: place(line, path), message } })),
     assignments: settings.assignments,
     isOfMimir: isFileOfMimir(root),
     origin,
@@ -229,10 +237,11 @@ interface Block {
  */
 function readSettings(
   root: Value,
+  isServerFile: boolean,
   isOfServer: (path: string, texts: readonly string[], entry: Entry) => boolean,
   place: (line: number, path: string) => string,
   missingOn: ((entry: Entry) => readonly MissingVariable[]) | undefined,
-): Omit<ConfigFile, 'root' | 'origin' | 'isOfMimir'> {
+): Omit<ConfigFile, 'root' | 'origin' | 'isOfMimir' | 'unset'> {
   const assignments: Assignment[] = []
   const problems: FlagProblem[] = []
   const ignored: string[] = []
@@ -270,8 +279,7 @@ function readSettings(
       return true
     }
     // In a server's file, an unknown key may be one of the server's own. By convention, `x-` keys hold anchors.
-    const isStray =
-      entry.value.kind !== 'block' && !entry.key.startsWith('x-') && originOf(root) === 'own' && !isFileOfMimir(root)
+    const isStray = entry.value.kind !== 'block' && !entry.key.startsWith('x-') && !isServerFile
     if (isStray) {
       const blocks = [...top.keys.values()].flatMap((each) => ('flag' in each ? [] : [each]))
       const parent =
@@ -309,6 +317,9 @@ function readSettings(
       // The user may have written the flag's name, which sometimes differs from the key's.
       const ofFlag = flatPath(path.replaceAll('_', '-'))?.slice(block.path.length + 1)
       meant = ofFlag ?? nearest(block.keys.keys(), key.replaceAll('-', '_'), 3)
+      // Other versions of the servers have other keys, whose names often resemble those that we know.
+      if (isServerFile && isOfServers(block) && !ofFlag && !(meant && isMisspelt(block, key, meant)))
+        return void ignored.push(meant ? `${path} (did you mean ${meant}?)` : path)
       if (meant) return complain(line, path, `no such key; did you mean ${meant}?`)
       if (!path.startsWith('memberlist.')) return complain(line, path, 'no such key')
       const message = 'no such key; -profile=mimir ignores unknown keys from newer versions of Mimir, Loki or Tempo'
@@ -356,6 +367,16 @@ function readSettings(
   if (root.kind === 'block') readBlock(knownKeys(), root.entries())
   else if (root.kind !== 'nothing') complain(1, '', 'must be blocks of keys, such as memberlist:')
   return { assignments, problems, ignored, elsewhere, warnings }
+}
+
+/** Whether Mimir, Loki and Tempo have a block too. */
+const isOfServers = ({ path }: Block): boolean => !hearsaySettings.includes(path.split('.', 1)[0]!)
+
+/** Whether a key is a slip of the finger for the similar key `meant`, or resembles one that only hearsayd has. */
+function isMisspelt({ path }: Block, key: string, meant: string): boolean {
+  const written = key.replaceAll('-', '_')
+  const isTransposed = [...written].sort().join() === [...meant].sort().join()
+  return isTransposed || nearest([meant], written, 1) !== undefined || hearsaySettings.includes(`${path}.${meant}`)
 }
 
 /** The flags that list seeds. A mistake in one of them can leave the member isolated. */

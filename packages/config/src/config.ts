@@ -117,6 +117,7 @@ export function parseSources(
     ...stores.ignored,
   ].filter((setting) => !stores.used.some((place) => `${place}.`.startsWith(`${setting}.`)))
   const overrides = [...variables.assignments, ...line.assignments]
+  const isOverridden = (flag: string | undefined) => overrides.some(({ name }) => name === flag)
   const rings = componentRings(file.root, profile === 'mimir')
   const config: Config = {
     profile,
@@ -125,7 +126,7 @@ export function parseSources(
     values,
     given,
     ignored: [...new Set(ignored)],
-    warnings: file.warnings.filter(({ flag }) => !overrides.some(({ name }) => name === flag)),
+    warnings: file.warnings.filter(({ flag }) => !isOverridden(flag)),
     rings,
     servers: serverSettings(file.root),
     kvstores: stores.blocks,
@@ -140,6 +141,10 @@ export function parseSources(
     ...(profile === 'mimir' ? [] : elsewhere).map(({ problem }) => problem),
     ...variables.problems,
     ...file.problems,
+    // The commands that only read a cluster do not run in the daemon's environment.
+    ...(options.expands === 'infer' ? [] : file.unset.filter(({ name }) => !isOverridden(name))).map(
+      ({ problem }) => problem,
+    ),
     ...wrong,
     ...combined.map(({ flag, message }) => ({ flag: given.get(flag.slice(1)) ?? flag, message })),
   ]
@@ -377,7 +382,9 @@ export function optionsOf(config: Config): NodeOptions {
   const name = values['memberlist.nodename'] || profiles[profile].namePrefix + hostName()
   // Several daemons may share a host, and Alertmanagers reject a second member with the same name.
   const isUniqueByDefault =
-    profile === 'alertmanager' && !values['memberlist.nodename'] && !given.has('memberlist.randomize-node-name')
+    (profile === 'alertmanager' || given.has('memberlist.bind-port-range')) &&
+    !values['memberlist.nodename'] &&
+    !given.has('memberlist.randomize-node-name')
   const { minVersion, ...files } = options.tls as { readonly minVersion: keyof typeof tlsVersions | '' }
   const clientAuth = given.has('memberlist.tls-client-auth') ? values['memberlist.tls-client-auth'] : undefined
   const tls = {

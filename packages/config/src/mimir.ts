@@ -29,6 +29,8 @@ export const keysOfMimir: Readonly<Record<string, ReadonlySet<string>>> = {
     report_grpc_codes_in_instrumentation_label_enabled throughput_latency_cutoff throughput_unit tls_cipher_suites
     tls_min_version trace_request_exclude_headers_list trace_request_headers
   `),
+  // Cortex has this key beside dskit's packet_dial_timeout and packet_write_timeout.
+  memberlist: words('packet_read_timeout'),
   ring: words('instance_enable_ipv6'),
   'ring.kvstore': words('prefix consul etcd multi'),
 }
@@ -56,7 +58,8 @@ const flagsOfMimir = words(`
 
   config.ballast-bytes config.enable-legacy-overrides config.per-user-override-config config.per-user-override-period
   config.verify consul.cas-retry-delay log.buffered log.rate-limit-enabled log.rate-limit-logs-burst-size log.rate-limit-logs-per-second
-  log.use-buffered log.use-sync ring.prefix server.cluster-validation.additional-labels
+  log.use-buffered log.use-sync memberlist.packet-read-timeout
+  ring.prefix server.cluster-validation.additional-labels
   server.cluster-validation.grpc.enabled server.cluster-validation.grpc.soft-validation
   server.cluster-validation.http.enabled server.cluster-validation.http.excluded-paths
   server.cluster-validation.http.excluded-user-agents server.cluster-validation.http.soft-validation
