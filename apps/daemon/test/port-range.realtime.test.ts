@@ -1,7 +1,7 @@
 // Goal: daemons that share a host and a port range need no names.
 import { expect, it } from 'vitest'
 import { apiToken, TOKEN_FILE } from '../../../tests/kit/processes/http-api.ts'
-import { freeRange } from '../../../tests/programs/deployment/src/ports.ts'
+import { freeRange } from '../../../tests/kit/processes/ports.ts'
 import { eventually, startOnHost, useBundle } from './daemon-process.ts'
 
 useBundle()

@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { expect, it } from 'vitest'
-import { freeRange } from '../src/ports.ts'
+import { freeRange } from '../../../kit/processes/ports.ts'
 import { buildWorker, expectCluster, reportsIn, type WorkerSettings } from '../src/workers.ts'
 
 it.each(['udp', 'tcp'] as const)(

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { build } from 'esbuild'
 import { expect, it } from 'vitest'
-import { freeRange } from '../src/ports.ts'
+import { freeRange } from '../../../kit/processes/ports.ts'
 
 const readme = readFileSync(join(import.meta.dirname, '../../../../README.md'), 'utf8')
 const server = /^\/\/ server\.mjs\n(.*?)^```$/ms.exec(readme)![1]!

@@ -2,7 +2,7 @@
 // only hold a port.
 import { createNode, type HearsayNode, type NodeOptions, register } from '@hearsay/node'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { freeRange, occupy } from '../src/ports.ts'
+import { freeRange, occupy } from '../../../kit/processes/ports.ts'
 
 async function host(size: number, usual: NodeOptions = {}) {
   const bindPortRange = await freeRange(size)

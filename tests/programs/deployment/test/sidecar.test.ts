@@ -1,9 +1,9 @@
 // Goal: leaving loses nothing silently when the network in front of a process stops or is slow. Method: real processes,
 // each of which is reached through a proxy on loopback.
 import { expect, it, vi } from 'vitest'
+import { freeRange } from '../../../kit/processes/ports.ts'
 import { Link } from '../src/link.ts'
 import { type MessengerOptions, startMessenger } from '../src/messengers.ts'
-import { freeRange } from '../src/ports.ts'
 
 async function startBehind(link: Link, name: string, options: MessengerOptions = {}) {
   const { first: advertisePort, last: bindPort } = await freeRange(2)
