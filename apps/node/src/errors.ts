@@ -1,5 +1,6 @@
 /** The errors of a node. */
 
+import type { JoinFailure } from '@hearsay/discovery'
 import type { OptionProblem } from '@hearsay/runtime'
 import { brandError } from '@hearsay/runtime/internal'
 import type { SeedStatus } from './node.ts'
@@ -79,6 +80,8 @@ export class NodeError extends Error {
     this.seeds = details.seeds ?? []
   }
 }
+
+export const joinError = ({ code, message, seeds }: JoinFailure): NodeError => new NodeError(code, message, { seeds })
 
 /** Throws a single `CONFIG_INVALID` error that lists all problems, if there are any. */
 export function throwIfInvalid(problems: readonly OptionProblem[]): void {

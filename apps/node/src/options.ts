@@ -19,6 +19,7 @@ import {
   Admission,
   checkTags,
   checkZone,
+  DEFAULT_GOODBYE_TIMEOUT_MS,
   defaultName,
   ownMeta,
   refusedSeeds,
@@ -40,7 +41,6 @@ import {
   count,
   flag,
   group,
-  leaveDefaults,
   loggerOf,
   must,
   number,
@@ -289,7 +289,7 @@ const defaults = {
   gossipVerifyIncoming: true,
   gossipVerifyOutgoing: true,
   snapshotIntervalMs: 5000,
-  goodbyeTimeoutMs: leaveDefaults.goodbyeTimeoutMs,
+  goodbyeTimeoutMs: DEFAULT_GOODBYE_TIMEOUT_MS,
 } satisfies NodeOptions
 
 /** The options of a node with the defaults filled in. `kvTraffic` is false where the profile does not allow it. */

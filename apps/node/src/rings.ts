@@ -1,23 +1,20 @@
 /** The hash rings of a node. */
 import type { KvStore } from '@hearsay/kv'
-import type { DataDir } from '@hearsay/persistence'
 import { TokensFile } from '@hearsay/persistence/internal'
 import { MemberRings, type MemberRingsOptions } from '@hearsay/ring'
 import type { Settings } from './options.ts'
 
 export function createRings(
   settings: Settings,
-  parts: Pick<MemberRingsOptions, 'memberlist' | 'messaging'> & { readonly store: KvStore },
-  dataDir: DataDir | undefined,
+  memberlist: MemberRingsOptions['memberlist'],
+  store: KvStore,
 ): MemberRings {
-  const { ringStore = parts.store, profile, allowForeignCodecs, hasRandomName, logger, system } = settings
+  const { ringStore = store, profile, allowForeignCodecs, hasRandomName, logger, system } = settings
   return new MemberRings({
-    ...parts,
-    logger,
-    system,
-    tokenStore: (key, instanceId) => dataDir?.tokenStore(key, instanceId),
+    memberlist,
+    store,
     node: {
-      ringStore: typeof ringStore === 'function' ? ringStore(parts.store) : ringStore,
+      ringStore: typeof ringStore === 'function' ? ringStore(store) : ringStore,
       followsMimir: profile === 'mimir',
       allowForeignCodecs,
       hasRandomName,

@@ -29,6 +29,7 @@ import { makeOwnFilesPrivate } from './own-files.ts'
 import { warnOfRepair } from './read-files.ts'
 import { RecordFile } from './record-file.ts'
 import { nodeSystem } from './system.ts'
+import { unusableError } from './unusable.ts'
 
 /** Options of {@link DataDir}. */
 export interface DataDirOptions {
@@ -92,7 +93,7 @@ const completeSystem = (system: DataDirInit['system']): PersistenceSystem =>
 
 /** A data directory that one member locks exclusively from {@link open} until {@link close}. */
 export class DataDir {
-  /** Pass this as the `incarnationStore` option of a `Memberlist`. */
+  /** The default `incarnationStore` of the `Memberlist` that replicates the store. */
   readonly incarnationStore: IncarnationStore
   readonly #path: string
   readonly #logger: ProblemLogger
@@ -131,17 +132,22 @@ export class DataDir {
     this.#lock = new DataDirLock(path, { name, logger, system }, (file) =>
       this.#abandon('another node has taken over the dataDir lock', file),
     )
-    store.openFiles = () => (this.#opening = this.#openAtStart())
-    store.closeFiles = () => this.close().then(() => this.#whyUnsaved())
-    store.saveFiles = () => this.#storeFile.saveNow()
-    store.fileProblems = () => this.problems()
+    store.files = {
+      incarnationStore: this.incarnationStore,
+      tokenStore: (ringKey, instanceId) => this.tokenStore(ringKey, instanceId),
+      open: () => (this.#opening = this.#openAtStart()),
+      save: () => this.#storeFile.saveNow(),
+      problems: () => this.problems(),
+      close: () => this.close().then(() => this.#whyUnsaved()),
+    }
   }
 
   /**
    * Locks the directory, restores the store and starts saving it periodically. If another process holds the lock,
    * nothing is read and `holder` describes that process. Rejects with the code `DATA_DIR_FOREIGN` if the directory
    * belongs to a cluster with another label or other keys, and with any file system error. If the store is
-   * replicated, `memberlist.start({ join })` does this, and rejects with `DATA_DIR_IN_USE` if the lock is held.
+   * replicated, `memberlist.start()` does this, and rejects with `DATA_DIR_IN_USE` if the lock is held, and with
+   * `DATA_DIR_UNUSABLE` for a file system error.
    */
   async open(): Promise<{ readonly ok: true } | { readonly ok: false; readonly holder: string }> {
     // The first check leaves a foreign directory untouched. The second sees what the lock's last holder has recorded.
@@ -157,13 +163,16 @@ export class DataDir {
   }
 
   async #openAtStart(): Promise<void> {
-    const opened = this.#isOpen ? undefined : await this.open()
-    if (opened?.ok !== false) return
+    if (this.#isOpen) return
+    const opened = await this.open().catch((error: unknown) => {
+      throw Object(error).code === 'DATA_DIR_FOREIGN' ? error : unusableError(this.#path, error)
+    })
+    if (opened.ok) return
     const message = `dataDir ${this.#path} is used by ${opened.holder}; give each member its own directory`
     throw Object.assign(new Error(message), { code: 'DATA_DIR_IN_USE' })
   }
 
-  /** Returns a value for the `tokenStore` option of a `Ring`. */
+  /** Returns a value for the `tokenStore` option of a `Ring`. `MemberRings` uses it by default. */
   tokenStore(ringKey: string, instanceId: string): TokenStore {
     const path = join(this.#path, 'tokens', fileName(ringKey), `${fileName(instanceId)}.json`)
     const file = this.#tokens.get(path) ?? new TokensFile(path, instanceId, this.#logger, this.#disk, true)

@@ -7,37 +7,20 @@ export interface ComposedMember {
   leave(): Promise<unknown>
 }
 
-/** `memberlist.asNode`, as the parts see it. Each part adds the methods and figures that it gives to a node. */
-export interface NodeView {
-  /** An ID that changes on every start. */
-  readonly bootId: string
-  /** Adds methods and getters, under the names that they have on a node. */
-  provide(members: object): void
-  /** Adds groups to the result of `metrics()`. */
-  addMetrics(source: () => object): void
-}
-
-/** The parts that a package can need: a member that each provides, and how to create it. */
-const parts = {
-  messaging: ['handle', 'new Messaging(memberlist)'],
-  store: ['kv', 'replicate(store, { memberlist, messaging })'],
-  rings: ['ring', 'new MemberRings({ memberlist, store, messaging })'],
-} as const
-
 /**
- * Returns a node as it is, and a composed member in the shape of a node. If a composed member lacks one of the
- * `needed` parts, it throws `toError`, by default a `TypeError` with the code `CONFIG_INVALID`.
+ * Returns a node as it is, and a composed member in the shape of a node. `needed` has the call that creates each part
+ * that the caller needs. If one is missing, it throws `toError`, by default a `TypeError` with `CONFIG_INVALID`.
  */
 export function asNode<Node>(
   member: Node | ComposedMember,
-  needed: readonly (keyof typeof parts)[],
+  needed: Readonly<Record<string, string>>,
   caller: string,
   toError = (message: string): Error => Object.assign(new TypeError(message), { code: 'CONFIG_INVALID' }),
 ): Node {
-  const view: object | undefined = Object(member).asNode
+  const { asNode: view, parts }: { asNode?: Node; parts: Record<string, unknown> } = Object(member)
   if (view === undefined) return member as Node
-  const missing = needed.filter((part) => !(parts[part][0] in view)).map((part) => parts[part][1])
+  const missing = Object.keys(needed).flatMap((part) => (parts[part] ? [] : [needed[part]]))
   if (missing.length > 0)
     throw toError(`${caller}: the memberlist lacks a part. Before memberlist.start(), call ${missing.join(' and ')}.`)
-  return view as Node
+  return view
 }

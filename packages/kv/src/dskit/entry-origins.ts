@@ -2,7 +2,9 @@
  * Tells hearsay's entries in dskit's values from those of other programs. Partition rings have no field for hearsay's
  * mark, and the `mimir` profile omits it, so members also exchange and save the names of the entries that they wrote.
  */
+
 import type { Entry } from '../replica/entry.ts'
+import { RING_CODEC } from '../types/dskit-codecs.ts'
 
 /** The ingester and partition rings of Mimir, Loki and Tempo, and the default prefix of their other rings. */
 const SERVER_KEY = /^collectors\/|(^|\/)ring$|(ingester|live-?store|usage-tracker|dataobj-consumer)-partitions/
@@ -92,7 +94,7 @@ export class EntryOrigins {
     const dateOf = (name: string): number => type.writtenAtOf!(state, name) ?? Number.NEGATIVE_INFINITY
     const existed = (name: string): boolean => before?.type.writtenAtOf?.(before.state, name) !== undefined
     // A lifecycler writes one instance. Others that change with it are mirrored.
-    const isBatch = type.codecId === 'ringDesc' && names.length > 1
+    const isBatch = type.codecId === RING_CODEC && names.length > 1
     if (isBatch && names.some((name) => existed(name) || dateOf(name) !== dateOf(names[0]!))) return
     for (const name of names)
       if (wallNow - dateOf(name) <= COPIED_AGE_MS && !(existed(name) && type.originOf?.(state, name) === 'creator'))

@@ -3,6 +3,7 @@
  * Membership's gossip queue is shared by all members, so changes of these types take their own route to hearsay
  * members.
  */
+
 import { concatBytes } from '@hearsay/encoding/internal'
 import type { Disarm } from '@hearsay/runtime'
 import { runsHearsay } from '@hearsay/runtime/internal'
@@ -11,6 +12,7 @@ import { stateReceivers } from '../gossip/queue.ts'
 import { decodePair, encodeFullState, encodePair } from '../replica/codec.ts'
 import { NEVER } from '../rules/type-rules.ts'
 import type { KvHost, StatePeer } from '../types/delegate.ts'
+import { RING_CODEC } from '../types/dskit-codecs.ts'
 import type { KvSystem } from '../types/system.ts'
 
 const ROUND_MS = 250
@@ -30,7 +32,7 @@ const EXCHANGE_EVERY_MS = 30_000
 const MARK = encodeFullState([
   encodePair({
     key: 'hearsay/all-types',
-    codecId: 'ringDesc',
+    codecId: RING_CODEC,
     value: new Uint8Array(0),
     deleted: true,
     updateTimeMs: NEVER,

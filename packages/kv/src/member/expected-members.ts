@@ -14,9 +14,10 @@ type Connections = Pick<ReturnType<Messaging['connectStore']>, 'isReplaced'>
 export class ExpectedMembers {
   // Invariants: `#isHearsayByPeer` never has this member, and is empty unless `#hasHadPeer`. `#probed` has at most
   // MAX_MISSING_MEMBERS names.
+  /** Set at the start if the member has messaging. */
+  connections: Connections | undefined
   readonly #memberlist: Memberlist
   readonly #link: ClusterLink
-  readonly #connections: Connections | undefined
   /** The other live members according to the events so far, which lag behind the member list, with their kind. */
   readonly #isHearsayByPeer = new Map<string, boolean>()
   /** Without connections, a failed member counts as replaced unless it has answered a probe since the latest join. */
@@ -25,10 +26,9 @@ export class ExpectedMembers {
   readonly #dials = new Map<string, { readonly isRefused?: boolean; readonly untilMs: number }>()
   #hasHadPeer = false
 
-  constructor(memberlist: Memberlist, link: ClusterLink, connections: Connections | undefined) {
+  constructor(memberlist: Memberlist, link: ClusterLink) {
     this.#memberlist = memberlist
     this.#link = link
-    this.#connections = connections
   }
 
   memberChanged({ type, member }: MemberEvent): void {
@@ -65,7 +65,7 @@ export class ExpectedMembers {
   }
 
   isReplaced(member: string): boolean {
-    return this.#connections?.isReplaced(member) ?? !this.#probed.has(member)
+    return this.connections?.isReplaced(member) ?? !this.#probed.has(member)
   }
 
   /**

@@ -90,7 +90,7 @@ export class Handover {
     store.link.onPushPullReply = (member, state) =>
       this.#attempts.has(member) && this.#shown.set(member, shownIn(state))
     // A peer whose disk has failed can then rely on this member's.
-    this.#peers.announceLeave(store.idle().then(() => store.saveFiles?.() ?? false))
+    this.#peers.announceLeave(store.idle().then(() => store.files?.save() ?? false))
   }
 
   /** Waits until members that stay have the store, and the writes so far have been sent. */

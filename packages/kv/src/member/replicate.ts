@@ -22,8 +22,8 @@ export interface ReplicateOptions {
   /** A `Memberlist` from `@hearsay/membership` that has not been started. */
   readonly memberlist: { use(delegate: KvDelegate): unknown }
   /**
-   * That memberlist's `Messaging` from `@hearsay/messaging`. Changes then use its connections, and writes are ordered
-   * by the cluster's clock. Default: changes spread by gossip and push/pull, as in dskit.
+   * That memberlist's `Messaging` from `@hearsay/messaging`, which is also used if it is omitted. Without one, changes
+   * spread by gossip and push/pull, as in dskit.
    */
   readonly messaging?: { send(member: string, body: never): Promise<void> } | undefined
   /**
@@ -58,16 +58,21 @@ export function replicate(store: KvStore, options: ReplicateOptions): Replicatio
   store.closing.throwIfAborted()
   // The published option types cannot name these classes, because their packages may not be installed.
   const memberlist = options.memberlist as Memberlist
-  const messaging = options.messaging as Messaging | undefined
-  const problem = orderProblem(store, memberlist) ?? messaging?.storeProblem(memberlist)
+  const problem = orderProblem(store, memberlist) ?? messagingProblem(options.messaging, memberlist)
   if (problem) throw new KvError('OPTION_INVALID', problem)
-  return new StoreReplication(store, { ...options, memberlist, messaging })
+  return new StoreReplication(store, { ...options, memberlist })
 }
 
-function orderProblem(store: KvStore, { phase }: Memberlist): string | undefined {
+function messagingProblem(passed: object | undefined, { parts }: Memberlist): string | undefined {
+  const own = parts.messaging?.api as Messaging | undefined
+  if (passed && passed !== own) return 'messaging belongs to another memberlist. Pass new Messaging(memberlist).'
+  return own?.isClosed ? 'messaging is closed. Close it only after the member has left.' : undefined
+}
+
+function orderProblem(store: KvStore, { phase, parts }: Memberlist): string | undefined {
   if (phase === 'closed') return 'the memberlist is closed. Create a new one, and call replicate() before its start().'
   if (phase !== 'new') return 'the memberlist has already been started. Call replicate() before memberlist.start().'
   if (store.shutdown || store.isAttached)
     return 'the store is already replicated. Call replicate() once, and give each memberlist its own KvStore.'
-  return undefined
+  return parts.store && 'the memberlist already has a store. Share that one, and keep its users apart by key prefixes.'
 }

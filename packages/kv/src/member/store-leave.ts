@@ -1,6 +1,6 @@
 /** The steps of a replicated store in its member's leave: hands the store over, and reports what has become of it. */
 import type { Memberlist } from '@hearsay/membership'
-import { type MemberPart, pause, type TimeLimit } from '@hearsay/runtime/internal'
+import { pause, type TimeLimit } from '@hearsay/runtime/internal'
 import type { KvStore } from '../store/kv-store.ts'
 import type { Peer } from '../sync/departures.ts'
 import type { ExpectedMembers } from './expected-members.ts'
@@ -16,7 +16,11 @@ export class StoreLeave {
   readonly #store: KvStore
   readonly #memberlist: Memberlist
   readonly #expected: ExpectedMembers
+  // Invariant: the steps run in the order of these methods, and each sets the fields that the later ones read.
+  #limit!: TimeLimit
+  #isNameInUse = false
   #handover: Handover | undefined
+  #outcome: LeaveFacts | undefined
 
   constructor(store: KvStore, memberlist: Memberlist, expected: ExpectedMembers) {
     this.#store = store
@@ -24,42 +28,36 @@ export class StoreLeave {
     this.#expected = expected
   }
 
-  /** `flushTimeoutMs` limits the handover if it is set, and not 0. */
-  steps(flushTimeoutMs: number | undefined): MemberPart {
-    const store = this.#store
-    let limit: TimeLimit
-    let facts: LeaveFacts | undefined
-    return {
-      prepare: (leave) => {
-        if (!store.isAttached || store.link.data().next().done) return
-        const isStranded = this.#expected.isUnjoined && store.link.ownKeys().length > 0
-        leave.seedRetry = isStranded ? 'if-lost-or-unjoined' : 'if-lost'
-      },
-      startHandover: (leave) => {
-        limit = leave.limit.part(flushTimeoutMs || Number.POSITIVE_INFINITY)
-        // Peers reject a member whose name is in use, so there is nobody to hand the store to.
-        if (leave.isNameInUse || !store.link.peers) return
-        this.#handover = new Handover(store, this.#memberlist, limit)
-        leave.stored = this.#handover.wait()
-      },
-      awaitHandover: async ({ stored }) => {
-        await stored
-        // This covers what handlers and listeners have written during the drain.
-        await this.#handover?.wait()
-        await this.#awaitVerdicts(limit.part(VERDICT_TIMEOUT_MS))
-      },
-      finishHandover: async ({ isNameInUse }) => {
-        await this.#handover?.finish()
-        while (this.#haveExited(this.#lacking(), false) === undefined && limit.atMost(POLL_MS) > 0)
-          await pause(limit.timers, POLL_MS, limit.signal)
-        if (!store.closing.aborted) facts = this.#facts(isNameInUse)
-      },
-      closeStore: () => store.close(),
-      closeFiles: async () => {
-        const saveError = await store.closeFiles?.()
-        if (facts) reportLeave(facts, saveError, store)
-      },
-    }
+  seedRetry(): 'never' | 'if-lost' | 'if-lost-or-unjoined' {
+    const { isAttached, link } = this.#store
+    if (!isAttached || link.data().next().done) return 'never'
+    return this.#expected.isUnjoined && link.ownKeys().length > 0 ? 'if-lost-or-unjoined' : 'if-lost'
+  }
+
+  async startHandover(limit: TimeLimit, isNameInUse: boolean): Promise<void> {
+    this.#limit = limit
+    this.#isNameInUse = isNameInUse
+    // Peers reject a member whose name is in use, so there is nobody to hand the store to.
+    if (!isNameInUse && this.#store.link.peers) this.#handover = new Handover(this.#store, this.#memberlist, limit)
+    await this.#handover?.wait()
+  }
+
+  async awaitHandover(): Promise<void> {
+    await this.#handover?.wait()
+    await this.#awaitVerdicts(this.#limit.part(VERDICT_TIMEOUT_MS))
+  }
+
+  async finishHandover(): Promise<void> {
+    const limit = this.#limit
+    await this.#handover?.finish()
+    while (this.#haveExited(this.#lacking(), false) === undefined && limit.atMost(POLL_MS) > 0)
+      await pause(limit.timers, POLL_MS, limit.signal)
+    if (!this.#store.closing.aborted) this.#outcome = this.#facts(this.#isNameInUse)
+  }
+
+  async closeFiles(): Promise<void> {
+    const saveError = await this.#store.files?.close()
+    if (this.#outcome) reportLeave(this.#outcome, saveError, this.#store)
   }
 
   #facts(isNameInUse: boolean): LeaveFacts {

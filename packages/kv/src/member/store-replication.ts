@@ -10,12 +10,14 @@ import {
   runsHearsay,
   startedAtMs,
 } from '@hearsay/runtime/internal'
-import { type Publishing, startPublishing } from '../published/publishing.ts'
+import type { PublishedState } from '../published/published-state.ts'
+import { type Publishing, publishedState, publishingOf } from '../published/publishing.ts'
 import type { KvStore } from '../store/kv-store.ts'
 import type { Channel } from '../sync/channel.ts'
 import type { KvDelegate, KvPeers } from '../types/delegate.ts'
 import { KvError } from '../types/errors.ts'
 import { invalidOptions } from '../types/options.ts'
+import { register } from '../values/register.ts'
 import { ExpectedMembers } from './expected-members.ts'
 import { isStorePair } from './shared-channel.ts'
 import { StoreLeave } from './store-leave.ts'
@@ -58,9 +60,15 @@ export interface NodeRole {
   readonly replication: 'direct' | 'gossip' | 'none'
 }
 
+/** @internal */
+export interface StoreMethods extends Publishing {
+  readonly kv: KvStore
+  readonly isGossipOnly: boolean
+  sends(): boolean
+}
+
 interface Settings {
   readonly memberlist: Memberlist
-  readonly messaging: Messaging | undefined
   readonly flushTimeoutMs?: number | undefined
   readonly node?: NodeRole | undefined
 }
@@ -77,61 +85,91 @@ export class StoreReplication implements Replication {
   readonly unpublish: Publishing['unpublish']
   readonly published: Publishing['published']
   readonly watchPublished: Publishing['watchPublished']
+  /** What the store adds to a node. */
+  readonly methods: StoreMethods
   readonly #store: KvStore
   readonly #settings: Settings
-  readonly #connections: ReturnType<Messaging['connectStore']> | undefined
+  readonly #delegate: Required<KvDelegate>
+  readonly #published: PublishedState
+  #connections: ReturnType<Messaging['connectStore']> | undefined
   readonly #support: ReturnType<Memberlist['storeSupport']>
   readonly #expected: ExpectedMembers
   #isReady = false
   #fetching: Promise<void> | undefined
 
   constructor(store: KvStore, settings: Settings) {
-    const { memberlist, messaging, node } = settings
+    const { memberlist, flushTimeoutMs, node } = settings
     this.#store = store
     this.#settings = settings
     this.#support = memberlist.storeSupport()
-    const delegate = store.delegate()
-    const isGossipOnly = messaging === undefined || node?.replication === 'gossip'
-    if (node?.replication !== 'none') {
-      memberlist.use({
-        ...delegate,
-        ownsMessage: isStorePair,
-        ...(!messaging && { onPing: ({ name }) => this.#expected.probeAnswered(name) }),
-        attach: (host) => {
-          // Encryption keys may have been added since this constructor ran.
-          store.useLimits(memberlist.storeSupport())
-          delegate.attach({ ...host, peers: this.#connections?.peers ?? noConnections, isGossipOnly })
-        },
-      })
-      memberlist.on('member', (event) => this.#memberChanged(delegate, event))
-      store.link.propagations.expectsOthers = (isOnlyForHearsay) => this.#expected.expectsOthers(isOnlyForHearsay)
-    }
+    this.#delegate = store.delegate()
+    this.#expected = new ExpectedMembers(memberlist, store.link)
+    if (node?.replication !== 'none') this.#attach()
     if (!node) memberlist.skipSilentSeeds()
-    memberlist.startup.add({ open: () => store.openFiles?.(), loadState: (signal) => this.#loadState(signal) })
     store.useLimits(this.#support)
-    const channelOf = (member: string): Channel | undefined =>
-      this.#connections?.channelOf(member) as Channel | undefined
-    const writes = messaging && node?.replication !== 'none' ? store.link.orderWrites(channelOf) : undefined
-    this.#connections = messaging?.connectStore(delegate.onPeerMessage, isGossipOnly, writes)
-    if (this.#connections) store.useClusterClock(this.#connections.clocks)
-    this.#expected = new ExpectedMembers(memberlist, store.link, this.#connections)
-    const { shutdown } = memberlist
-    shutdown.flushTimeoutMs = settings.flushTimeoutMs ?? shutdown.flushTimeoutMs
-    shutdown.add(new StoreLeave(store, memberlist, this.#expected).steps(settings.flushTimeoutMs))
-    store.shutdown = shutdown
-    const publishing = startPublishing(store, memberlist, this.#connections?.clocks, node ? 'node' : 'replication')
+    store.shutdown = memberlist.shutdown
+    this.#published = publishedState(store, memberlist)
+    const publishing = publishingOf(this.#published, node ? 'node' : 'replication')
     this.publish = publishing.publish
     this.unpublish = publishing.unpublish
     this.published = publishing.published
     this.watchPublished = publishing.watchPublished
-    memberlist.asNode.provide({
-      ...publishing,
-      kv: store,
-      sends: (codecId: string) => store.link.maySend(codecId),
-      isGossipOnly,
+    const sends = (): boolean => store.link.maySend(register.codecId)
+    this.methods = { ...publishing, kv: store, sends, isGossipOnly: node?.replication === 'gossip' }
+    const leave = new StoreLeave(store, memberlist, this.#expected)
+    memberlist.parts.store = {
+      api: store,
+      methods: this.methods,
+      flushTimeoutMs,
+      get isMergingState() {
+        return store.isMergingState
+      },
+      get files() {
+        return store.files
+      },
+      problems: () => store.files?.problems() ?? [],
+      metrics: () => ({ kv: store.metrics() }),
+      connect: () => this.#connect(),
+      loadState: (signal) => this.#loadState(signal),
+      unpublish: () => this.#published.unpublishAll(),
+      seedRetry: () => leave.seedRetry(),
+      // The default limits only the calls, because a transfer that is making progress should finish.
+      startHandover: (limit, isNameInUse) =>
+        leave.startHandover(limit.part(flushTimeoutMs || Number.POSITIVE_INFINITY), isNameInUse),
+      awaitHandover: () => leave.awaitHandover(),
+      finishHandover: () => leave.finishHandover(),
+      close: () => store.close(),
+      closeFiles: () => leave.closeFiles(),
+    }
+  }
+
+  #attach(): void {
+    const [store, delegate, { memberlist }] = [this.#store, this.#delegate, this.#settings]
+    memberlist.use({
+      ...delegate,
+      ownsMessage: isStorePair,
+      attach: (host) => {
+        // Encryption keys may have been added since the constructor ran.
+        store.useLimits(memberlist.storeSupport())
+        const isGossipOnly = this.#connections === undefined || this.methods.isGossipOnly
+        delegate.attach({ ...host, peers: this.#connections?.peers ?? noConnections, isGossipOnly })
+      },
     })
-    memberlist.asNode.addProblemSource(() => store.fileProblems?.() ?? [])
-    memberlist.asNode.addMetrics(() => ({ kv: store.metrics() }))
+    memberlist.on('member', (event) => this.#memberChanged(delegate, event))
+    store.link.propagations.expectsOthers = (isOnlyForHearsay) => this.#expected.expectsOthers(isOnlyForHearsay)
+  }
+
+  #connect(): void {
+    const [store, { memberlist, node }] = [this.#store, this.#settings]
+    const messaging = memberlist.parts.messaging?.api as Messaging | undefined
+    if (messaging === undefined)
+      return void memberlist.use({ onPing: ({ name }) => this.#expected.probeAnswered(name) })
+    const channelOf = (member: string): Channel | undefined => connections.channelOf(member) as Channel | undefined
+    const writes = node?.replication === 'none' ? undefined : store.link.orderWrites(channelOf)
+    const connections = messaging.connectStore(this.#delegate.onPeerMessage, this.methods.isGossipOnly, writes)
+    connections.clocks.onSetBack = () => this.#published.clockJumped()
+    store.useClusterClock(connections.clocks)
+    this.#connections = this.#expected.connections = connections
   }
 
   async ready(): Promise<void> {

@@ -1,6 +1,5 @@
 /** The methods with which a member shares values that last as long as it does, and their link to its life cycle. */
 import type { Memberlist } from '@hearsay/membership'
-import type { Messaging } from '@hearsay/messaging'
 import { argumentChecks, isIteration } from '@hearsay/runtime/internal'
 import { PUBLISHED_PREFIX } from '../replica/reserves.ts'
 import type { KvStore } from '../store/kv-store.ts'
@@ -37,17 +36,12 @@ export interface Publishing {
 
 const { invalidCall, assertKnownOptions } = argumentChecks((message) => new KvError('OPTION_INVALID', message))
 
-/** @internal `receiver` is the name of the object that the application calls, for error messages. */
-export function startPublishing(
-  kv: KvStore,
-  memberlist: Memberlist,
-  clocks: ReturnType<Messaging['connectStore']>['clocks'] | undefined,
-  receiver: 'node' | 'replication',
-): Publishing {
-  const { name, asNode } = memberlist
+/** @internal */
+export function publishedState(kv: KvStore, memberlist: Memberlist): PublishedState {
+  const { name, bootId } = memberlist
   const publisher = {
     name,
-    bootId: asNode.bootId,
+    bootId,
     kv,
     members: () => memberlist.members(),
     member: (other: string) => memberlist.member(other),
@@ -59,10 +53,12 @@ export function startPublishing(
     (change) => state.storeChanged(change),
     ({ key }) => key.startsWith(PUBLISHED_PREFIX),
   )
-  if (clocks) clocks.onSetBack = () => state.clockJumped()
-  memberlist.shutdown.add({ unpublish: () => state.unpublishAll(), closeClients: () => state.close() })
-  // The application may close the store before the memberlist.
   kv.closing.addEventListener('abort', () => state.close())
+  return state
+}
+
+/** @internal `receiver` is the name of the object that the application calls, for error messages. */
+export function publishingOf(state: PublishedState, receiver: 'node' | 'replication'): Publishing {
   return {
     publish(key: string, value: unknown, extra?: unknown) {
       if (extra === undefined) return state.publish(key, value as PlainValue)

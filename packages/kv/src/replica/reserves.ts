@@ -1,6 +1,7 @@
 /**
  * Capacity reserved for rings and for published state, so that a store full of application data does not lock them out.
  */
+import { isRing } from '../types/dskit-codecs.ts'
 
 /** The prefix of the store keys that hold published state. */
 export const PUBLISHED_PREFIX = 'hearsay/published/'
@@ -22,6 +23,6 @@ export type Reserve = 'rings' | 'published'
 
 /** Returns the class of reserved capacity that a key may use, or `undefined` for application data. */
 export function reserveOf(key: string, codecId: string): Reserve | undefined {
-  if (codecId === 'ringDesc' || codecId === 'partitionRingDesc') return 'rings'
+  if (isRing(codecId)) return 'rings'
   return key.startsWith(PUBLISHED_PREFIX) ? 'published' : undefined
 }

@@ -1,11 +1,11 @@
 /** Resolves a value type into its rules. No other code of the store tests which kind of type it has. */
 
+import { SOFT_STATE_CODECS } from '../types/dskit-codecs.ts'
 import type { AnyValueType } from '../types/value-type.ts'
 import { builtInTraits } from '../values/built-in-types.ts'
 import type { BuiltIn } from '../values/traits.ts'
 import { sticky } from './sticky.ts'
 import { timestamped } from './timestamped.ts'
-import { SOFT_STATE_CODECS } from './type-precedence.ts'
 import type { TypeRules } from './type-rules.ts'
 
 const resolved = new WeakMap<AnyValueType, TypeRules>()

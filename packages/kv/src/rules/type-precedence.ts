@@ -3,15 +3,8 @@
  * members that compared timestamps or sizes would see different versions, and could each pick the other's type.
  */
 
+import { SOFT_STATE_CODECS } from '../types/dskit-codecs.ts'
 import type { AnyValueType } from '../types/value-type.ts'
-
-/** The codecs of dskit and Mimir, whose entries are heartbeats. */
-export const SOFT_STATE_CODECS: readonly string[] = [
-  'ringDesc',
-  'partitionRingDesc',
-  'replicaDesc',
-  'propagationDelayTracker',
-]
 
 /** Collections come first, because they lose more. Custom types come last, because not every member may know them. */
 const BUILT_IN_CODECS: readonly string[] = [

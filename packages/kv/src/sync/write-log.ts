@@ -2,6 +2,7 @@
 
 import { reserveOf } from '../replica/reserves.ts'
 import type { KvBroadcast } from '../types/delegate.ts'
+import { isPeriodic } from '../types/dskit-codecs.ts'
 
 /** Maximum memory for the latest writes. Older writes are known only by their keys. */
 export const MAX_LOGGED_BYTES = 1024 * 1024
@@ -18,12 +19,11 @@ export interface LoggedWrite extends Pick<KvBroadcast, 'key' | 'names' | 'payloa
 }
 
 /** Whether a key's writes are numbered. Rings and delay beacons are rewritten on timers, and would slow calls. */
-export const isOrdered = (key: string, codecId: string): boolean =>
-  reserveOf(key, codecId) !== 'rings' && codecId !== 'propagationDelayTracker'
+export const isOrdered = (codecId: string): boolean => !isPeriodic(codecId)
 
 /** Whether a key is the application's. Ring entries, published state and delay beacons describe a running member. */
 export const isApplicationData = (key: string, codecId: string): boolean =>
-  isOrdered(key, codecId) && reserveOf(key, codecId) === undefined
+  isOrdered(codecId) && reserveOf(key, codecId) === undefined
 
 const sizeOf = ({ payload, names }: LoggedWrite): number =>
   payload.length + WRITE_OVERHEAD_BYTES + NAME_OVERHEAD_BYTES * names.length
@@ -70,7 +70,7 @@ export class WriteLog {
   /** `isRemoval` says that the key has no visible value after the write. */
   add({ key, names, payload }: KvBroadcast, codecId: string, atMs: number, isRemoval = false): void {
     this.editCount++
-    if (!isOrdered(key, codecId)) return
+    if (!isOrdered(codecId)) return
     this.#latest.set(key, ++this.count) // mutant: write-logged
     if (this.#confirmed.size > 0) this.#confirmed.delete(key)
     if (isRemoval) this.removals.add(key)

@@ -14,6 +14,8 @@ export interface RoundChoice {
  * explicitly requested push/pulls.
  */
 export interface Routing {
+  /** @internal Set when the member has tried its seeds. */
+  hasJoined?: boolean
   choose(table: PeerTable, random: () => number): RoundChoice
 }
 

@@ -3,7 +3,7 @@
  */
 
 import { ThrottledLogger } from '@hearsay/runtime'
-import { droppable, hasMethods, pause } from '@hearsay/runtime/internal'
+import { droppable, hasMethods, pause, uuid } from '@hearsay/runtime/internal'
 import type { Listening, PortRange } from '@hearsay/transport'
 import { type Encryption, type Keyring, parseAddress } from '@hearsay/wire'
 import { MAX_STREAM_USER_BYTES, mappedIp } from '@hearsay/wire/internal'
@@ -11,6 +11,7 @@ import type { BroadcastEnd } from '../contract/broadcast.ts'
 import { clockIncarnation } from '../contract/clock-incarnation.ts'
 import type { Effect, Input, JoinPurpose, SeedOutcome } from '../contract/inputs-effects.ts'
 import type { Member } from '../contract/members.ts'
+import type { Parts } from '../contract/parts.ts'
 import { extendsHeardSuspicions } from '../contract/policy.ts'
 import type { MemberProblem } from '../contract/problems.ts'
 import { MAX_PING_PAYLOAD_BYTES } from '../contract/tuning.ts'
@@ -41,7 +42,7 @@ import { Network } from '../io/network.ts'
 import { checkOptions, MemberlistConfigError, type MemberlistInit, type MemberlistSettings } from '../io/options.ts'
 import type { StateTransferStatus } from '../io/state-transfers.ts'
 import { Machine } from '../machine/machine.ts'
-import type { JoinResult, SilentAddresses } from '../seeds/join-seeds.ts'
+import type { JoinedSeed, JoinResult, SilentAddresses } from '../seeds/join-seeds.ts'
 import { MemberSeeds } from '../seeds/member-seeds.ts'
 import { RoundRunners } from '../seeds/round-runners.ts'
 import { SeedWarnings } from '../seeds/seed-warnings.ts'
@@ -55,10 +56,9 @@ import {
   invalidCall,
   type Receiver,
 } from './arguments.ts'
-import { MemberAsNode } from './member-as-node.ts'
 import { MemberProblems } from './member-problems.ts'
+import { NodeView } from './node-view.ts'
 import { Shutdown } from './shutdown.ts'
-import { Startup } from './startup.ts'
 import { type StoreSupport, storeSupport } from './store-support.ts'
 import { withTags } from './tagged-members.ts'
 
@@ -92,8 +92,6 @@ export interface StartOptions {
   readonly join?: readonly string[] | SeedSource | undefined
 }
 
-const alreadyStarted = (): MemberlistError => new MemberlistError('ALREADY_STARTED', 'start() was already called')
-
 /** Validates the seeds of `start`. Empty strings are dropped, because splitting an empty variable yields one. */
 function startSeeds(join: unknown): readonly string[] {
   const seeds = seedList(join).filter((seed) => seed !== '')
@@ -116,14 +114,20 @@ export class Memberlist {
   minSeedPauseMs = 0
   /** @internal Whether this member was given seeds, even if a provider has listed none so far. */
   hasSeeds = false
-  /** @internal Each part that is built on this member registers its steps here. */
+  /** @internal The results of the application's latest join. */
+  latestJoin: readonly JoinedSeed[] = []
+  /** @internal */
+  readonly parts: Parts = {}
+  /** @internal */
   readonly shutdown: Shutdown
-  /** @internal The steps that the parts of this member add to its start. */
-  readonly startup = new Startup()
+  /** @internal Whether `start` is in progress. */
+  isStarting = false
   /** @internal Those who perform join rounds register here. The state machine decides when one is due. */
   readonly rounds = new RoundRunners()
-  /** @internal This member and its parts, for the packages that take a node. */
-  readonly asNode: MemberAsNode
+  #view: NodeView | undefined
+  #bootId: string | undefined
+  #hasBegun = false
+  #hasLoadedState = false
   #isSeed = false
   readonly #settings: MemberlistSettings
   readonly #counters = new Counters()
@@ -132,7 +136,7 @@ export class Memberlist {
   readonly #network: Network
   readonly #connections: Connections
   readonly #listeners: EventListeners
-  readonly #incarnations: IncarnationKeeper | undefined
+  #incarnations: IncarnationKeeper | undefined
   readonly #mergeDecisions: MergeDecisions
   readonly #seedWarnings: SeedWarnings
   #isConnected: (member: string) => boolean = () => false
@@ -151,17 +155,15 @@ export class Memberlist {
   #areEnoughSeeds: SilentAddresses['areEnough'] | undefined
   #hasMetNameHolder = false
   #starting: Promise<void> | undefined
-  #startingAndJoining: Promise<void> | undefined
   #closing: Promise<void> | undefined
 
   /** Throws a `MemberlistConfigError` that lists every invalid option. */
   constructor(options: MemberlistInit) {
     const settings = checkOptions(options)
-    const { system, tuning, policy, incarnationStore } = settings
+    const { system, tuning, policy } = settings
     const counters = this.#counters
     this.#settings = settings
-    this.asNode = new MemberAsNode(this, settings)
-    this.shutdown = new Shutdown(this, settings, {
+    this.shutdown = new Shutdown(this, {
       announce: (timeoutMs) => this.#announceLeave({ timeoutMs }),
       close: () => (this.#closing = this.#close()),
     })
@@ -183,7 +185,6 @@ export class Memberlist {
       if (extendsHeardSuspicions(policy) && this.#machine?.hasSuspects) this.#input({ kind: 'heard', name })
     }
     this.#connections.onIgnored = (name) => this.#input({ kind: 'handshake-ignored', name })
-    this.#incarnations = incarnationStore && new IncarnationKeeper(incarnationStore, settings, counters)
     this.#mergeDecisions = new MergeDecisions({
       delegates: this.#listeners.delegates,
       counters,
@@ -195,66 +196,97 @@ export class Memberlist {
 
   /** Adds a delegate. Throws `ALREADY_STARTED` after `start`. */
   use(delegate: Delegate): this {
-    if (this.#starting) throw new MemberlistError('ALREADY_STARTED', 'use() must be called before start()')
+    if (this.#hasBegun) throw new MemberlistError('ALREADY_STARTED', 'use() must be called before start()')
     assertHooks(assertDelegate(delegate))
     this.#listeners.delegates.add(delegate)
     return this
   }
 
   /**
-   * Starts listening and runs the protocol. Rejects with the transport's error if listening fails, with
-   * `INCARNATION_STORE` if the incarnation store fails, and with `META_TOO_LONG` if a delegate's metadata is too long.
-   * Rejects with `CONFIG_INVALID` if the transport has an address beyond loopback and no option says who may join. No
-   * listener is called before the member listens.
+   * Opens the store's `DataDir`, starts listening and runs the protocol. Rejects with the transport's error if
+   * listening fails, with `INCARNATION_STORE` if the incarnation store fails, and with `META_TOO_LONG` if a delegate's
+   * metadata is too long. Rejects with `CONFIG_INVALID` if the transport has an address beyond loopback and no option
+   * says who may join. No listener is called before the member listens.
    *
    * With `join`, it also joins those seeds, and resolves when the member is ready: its store has the seeds' state, and
    * every live member knows it. Messages and requests wait until the next event loop turn, so that you can add
-   * handlers first. If the start fails, the member is closed.
+   * handlers first.
+   *
+   * If the start fails, the member is closed.
    */
   start(options?: StartOptions): Promise<void> {
+    if (this.shutdown.isClosing) return droppable(Promise.reject(closed()))
+    if (this.phase !== 'new')
+      return Promise.reject(new MemberlistError('ALREADY_STARTED', 'start() was already called'))
     // As a callback, this receives the result of an earlier promise.
-    const hasOptions = Object(options) === options
-    if (this.#startingAndJoining && this.startup.isRunning && !this.shutdown.isClosing)
-      return Promise.reject(alreadyStarted())
-    if (!hasOptions || this.shutdown.isClosing || this.#starting) return this.#listen()
-    this.#startingAndJoining = this.#startAndJoin(options!)
-    return this.#startingAndJoining
+    this.#starting = this.#start(Object(options) === options ? options! : {})
+    return this.#starting
   }
 
-  async #startAndJoin(options: StartOptions): Promise<void> {
+  async #start(options: StartOptions): Promise<void> {
     const { join } = this.#checked('start()', options, ['join'], 'start({ join: seeds })')
-    if (join === undefined) return this.#listen()
-    const seeds = hasMethods(join, 'joinFirst') ? (join as SeedSource) : startSeeds(join)
+    const seeds = join === undefined || hasMethods(join, 'joinFirst') ? join : startSeeds(join)
+    const { messaging, store, rings } = this.parts
     try {
-      await this.startup.run(() => this.#listen().then(() => this.#joinAtStart(seeds)))
+      store?.connect()
+      rings?.connect()
+      this.#hasBegun = this.isStarting = true
+      if (seeds) messaging?.hold()
+      if (store?.files) await store.files.open()
+      await this.#listen()
+      if (seeds === undefined) return
+      await this.#joinAtStart(seeds)
+      await this.#becomeReady(undefined)
       this.#running()
       if ('joinFirst' in seeds) seeds.start()
     } catch (error) {
       // Otherwise `close()` would mark this failure as handled.
-      this.#startingAndJoining = undefined
+      this.#starting = undefined
       await this.close()
       throw error
+    } finally {
+      this.isStarting = false
+      if (seeds) messaging?.release()
     }
+  }
+
+  /** Follows each join of a member that was alone. An abort ends the waiting, and is no error. */
+  async #becomeReady(signal: AbortSignal | undefined): Promise<void> {
+    if (!this.#hasLoadedState) await this.parts.store?.loadState(signal)
+    this.#hasLoadedState ||= !signal?.aborted
+    await this.parts.messaging?.announce(signal)
   }
 
   async #joinAtStart(seeds: readonly string[] | SeedSource): Promise<void> {
     // The internal option keeps `join` from running the steps of the start itself.
-    if (!('joinFirst' in seeds)) return void (await this.join(seeds, { isReported: false }))
-    const failure = await seeds.joinFirst()
+    const failure =
+      'joinFirst' in seeds ? await seeds.joinFirst() : void (await this.join(seeds, { isReported: false }))
+    if (this.#settings.routing) this.#settings.routing.hasJoined = true
     if (failure) throw new MemberlistError(failure.code, failure.message, { cause: failure })
   }
 
-  #listen(): Promise<void> {
-    if (this.shutdown.isClosing) return droppable(Promise.reject(closed()))
-    if (this.#starting) return Promise.reject(alreadyStarted())
-    this.#starting = this.#start()
-    return this.#starting
+  /** @internal This member and its parts, for the packages that take a node. */
+  get asNode(): NodeView {
+    const { messaging, store, rings } = this.parts
+    this.#view ??= new NodeView(this)
+    return Object.assign(this.#view, messaging?.methods, store?.methods, rings?.methods)
+  }
+
+  /** @internal An ID that changes on every start. */
+  get bootId(): string {
+    this.#bootId ??= uuid(this.#settings.system)
+    return this.#bootId
+  }
+
+  /** @internal */
+  get settings(): MemberlistSettings {
+    return this.#settings
   }
 
   /** @internal */
   get phase(): 'new' | 'starting' | 'running' | 'closed' {
     if (this.#closing) return 'closed'
-    return this.#machine ? 'running' : this.#starting ? 'starting' : 'new'
+    return this.#machine ? 'running' : this.#hasBegun ? 'starting' : 'new'
   }
 
   /** @internal */
@@ -362,7 +394,7 @@ export class Memberlist {
   /** Returns a frozen snapshot of every known member, including dead and left members until they are reaped. */
   members(): readonly TaggedMember[]
   members(filter?: unknown): readonly TaggedMember[] {
-    if (filter !== undefined) assertNoMemberFilter('memberlist', filter)
+    if (filter !== undefined) assertNoMemberFilter(this.#receiver, filter)
     return this.#machine?.members().map(this.#tagged) ?? []
   }
 
@@ -453,8 +485,8 @@ export class Memberlist {
         // A name conflict has a warning of its own.
         for (const seed of result.seeds)
           if (!seed.ok && !seed.isSelf && seed.nameHolder === undefined) this.#seedWarnings.failed(seed)
-      if (!options.isReported && result.seeds.length > 0) this.asNode.latestJoin = result.seeds
-      if (wasAlone) await this.startup.joined(signal)
+      if (!options.isReported && result.seeds.length > 0) this.latestJoin = result.seeds
+      if (wasAlone) await this.#becomeReady(signal)
       return result
     })
   }
@@ -859,7 +891,8 @@ export class Memberlist {
     return this.#counters.snapshot(this.#machine)
   }
 
-  async #start(): Promise<void> {
+  async #listen(): Promise<void> {
+    if (this.shutdown.isClosing) throw closed()
     const { system, transport, tuning, policy, waitingPackets, initialIncarnation } = this.#settings
     const network = this.#network
     this.#listeners.delegates.attach({
@@ -868,6 +901,8 @@ export class Memberlist {
       dskitMembers: transport.carriedPackets && (() => this.#machine?.dskitGroups.servers() ?? []),
     })
     const meta = this.#listeners.delegates.meta() ?? this.#settings.meta
+    const { incarnationStore = this.parts.store?.files?.incarnationStore } = this.#settings
+    this.#incarnations = incarnationStore && new IncarnationKeeper(incarnationStore, this.#settings, this.#counters)
     const floor = initialIncarnation ?? clockIncarnation(system.wallNow())
     const incarnation = this.#incarnations ? await this.#calls.during(this.#incarnations.first(floor)) : floor
     if (this.#closing) throw closed()
@@ -1024,7 +1059,7 @@ export class Memberlist {
 
   async #close(): Promise<void> {
     // Closing during startup must not turn the failed start into an unhandled rejection.
-    for (const start of [this.#starting, this.#startingAndJoining]) if (start) droppable(start)
+    if (this.#starting) droppable(this.#starting)
     this.#seedWarnings.stop(!this.hasJoined && !this.#isSeed)
     this.#input({ kind: 'stop' })
     this.#driver?.stop()

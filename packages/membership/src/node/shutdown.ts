@@ -1,12 +1,6 @@
-/** The one owner of a member's shutdown. It runs the steps of all parts in order, for a leave and for a close. */
-import {
-  type Leave,
-  leaveDefaults,
-  type MemberPart,
-  type MemberShutdown,
-  messageOf,
-  TimeLimit,
-} from '@hearsay/runtime/internal'
+/** The one owner of a member's shutdown: the leave and the close of all its parts, in order. */
+import { type MemberClient, type MemberShutdown, messageOf, TimeLimit } from '@hearsay/runtime/internal'
+import type { Parts } from '../contract/parts.ts'
 import type { SpreadResult } from '../io/calls.ts'
 import type { MemberlistSettings } from '../io/options.ts'
 
@@ -14,14 +8,18 @@ import type { MemberlistSettings } from '../io/options.ts'
 const DISPOSE_TIMEOUT_MS = 5000
 /** How long a leaving member looks for a seed that can take over its store. */
 const LAST_JOIN_TIMEOUT_MS = 1000
+const DEFAULT_FLUSH_TIMEOUT_MS = 10_000
+export const DEFAULT_GOODBYE_TIMEOUT_MS = 20_000
 
-type CloseStage = Extract<keyof MemberPart, `close${string}`>
-type LeaveStage = Exclude<keyof MemberPart, CloseStage | 'follow'>
-
-type WaitOptions = Parameters<MemberShutdown['leave']>[0]
+interface WaitOptions {
+  readonly timeoutMs?: number | undefined
+  readonly signal?: AbortSignal | undefined
+}
 
 /** What a leave needs from its `Memberlist`, which documents these members. */
 interface Member {
+  readonly parts: Parts
+  readonly settings: MemberlistSettings
   readonly phase: string
   readonly isNameInUse: boolean
   readonly hasPendingMoves: boolean
@@ -38,14 +36,15 @@ interface OwnSteps {
 const isLoss = (error: unknown): boolean => Object(error).code === 'WRITES_UNCONFIRMED'
 
 export class Shutdown implements MemberShutdown {
-  flushTimeoutMs = leaveDefaults.flushTimeoutMs
-  goodbyeTimeoutMs = leaveDefaults.goodbyeTimeoutMs
+  readonly clients: Set<MemberClient> = new Set()
+  /** How long a leave waits for its announcement to be gossiped, in milliseconds. */
+  goodbyeTimeoutMs: number = DEFAULT_GOODBYE_TIMEOUT_MS
+  /** Called when everything is closed. */
+  onClosed: (() => void) | undefined
   /** How far the announcement got. */
   spread: SpreadResult = 'timeout'
   readonly #memberlist: Member
-  readonly #settings: MemberlistSettings
   readonly #own: OwnSteps
-  #parts: readonly MemberPart[] = []
   /** The errors of the leave's steps, in order. */
   readonly #failures: unknown[] = []
   readonly #disposeTimeout = new AbortController()
@@ -53,14 +52,13 @@ export class Shutdown implements MemberShutdown {
   #leaving: Promise<void> | undefined
   #closing: Promise<void> | undefined
 
-  constructor(memberlist: Member, settings: MemberlistSettings, own: OwnSteps) {
+  constructor(memberlist: Member, own: OwnSteps) {
     this.#memberlist = memberlist
-    this.#settings = settings
     this.#own = own
   }
 
   get hasParts(): boolean {
-    return this.#parts.length > 0
+    return Object.keys(this.#memberlist.parts).length > 0
   }
 
   get isLeaving(): boolean {
@@ -71,16 +69,10 @@ export class Shutdown implements MemberShutdown {
     return this.#closing !== undefined
   }
 
-  add(part: MemberPart): () => void {
-    this.#parts = [...this.#parts, part]
-    return () => {
-      this.#parts = this.#parts.filter((other) => other !== part)
-    }
-  }
-
+  /** The caller has validated the options. */
   leave(options: WaitOptions): Promise<void> {
     this.#leaving ??= this.#closing ?? this.#leave(options)
-    return this.#parts.reduce((leaving, { follow }) => follow?.(leaving) ?? leaving, this.#leaving)
+    return this.#memberlist.parts.messaging?.follow(this.#leaving) ?? this.#leaving
   }
 
   close(): Promise<void> {
@@ -89,7 +81,7 @@ export class Shutdown implements MemberShutdown {
   }
 
   async dispose(): Promise<void> {
-    const { system, hasInjectedSystem, logger } = this.#settings
+    const { system, hasInjectedSystem, logger } = this.#memberlist.settings
     // Leaving needs timers, and nobody may be advancing an injected clock.
     if (hasInjectedSystem || this.#closing || this.#memberlist.phase !== 'running') return this.close()
     const earlier = this.#leaving
@@ -116,19 +108,8 @@ export class Shutdown implements MemberShutdown {
   async #leave({ timeoutMs = Number.POSITIVE_INFINITY, signal }: WaitOptions): Promise<void> {
     const disposed = this.#disposeTimeout.signal
     const cutShort = signal ? AbortSignal.any([signal, disposed]) : disposed
-    const limit = new TimeLimit(this.#settings.system, timeoutMs, cutShort)
-    const { isNameInUse } = this.#memberlist
-    const leave: Leave = { limit, flushLimit: limit, isNameInUse, seedRetry: 'never', stored: Promise.resolve() }
-    await this.#run(leave, 'stop', 'leaveRings', 'unpublish', 'prepare')
-    await this.#attempt(() => this.#findPeers(leave))
-    await this.#run(leave, 'startHandover', 'drain', 'awaitHandover', 'sayGoodbye')
-    // Peers would apply the announcement to the other member with this name.
-    if (!leave.isNameInUse) {
-      await this.#run(leave, 'beforeAnnouncement')
-      await this.#attempt(() => this.#announce(limit))
-      await this.#run(leave, 'afterAnnouncement')
-    }
-    await this.#run(leave, 'finishHandover', 'finishCalls')
+    const limit = new TimeLimit(this.#memberlist.settings.system, timeoutMs, cutShort)
+    await this.#depart(limit)
     // A `close()` interrupts the leave on purpose, so the steps that it has failed are no error.
     const failures = this.#closing ? [] : [...this.#failures]
     await this.close().catch((error: unknown) => failures.unshift(error))
@@ -136,30 +117,48 @@ export class Shutdown implements MemberShutdown {
     if (loss || failures.length > 0) throw loss ?? failures[0]
   }
 
-  async #findPeers(leave: Leave): Promise<void> {
+  /** A step that fails does not stop the others. */
+  async #depart(limit: TimeLimit): Promise<void> {
     const memberlist = this.#memberlist
-    const { limit, seedRetry } = leave
-    if (seedRetry !== 'never' && !leave.isNameInUse)
-      await limit
-        .part(LAST_JOIN_TIMEOUT_MS)
-        .run((signal) => memberlist.joinLast(signal, seedRetry === 'if-lost-or-unjoined'))
-    leave.flushLimit = limit.part(this.flushTimeoutMs || Number.POSITIVE_INFINITY)
-    // Wait for members that have just restarted at a new address. They are still listed as left, but may be the only
-    // ones that can receive the store.
-    if (memberlist.hasPendingMoves) await leave.flushLimit.run((signal) => memberlist.finishMoves(signal))
+    const { seeds, messaging, store, serf } = memberlist.parts
+    const step = (run: () => unknown): Promise<void> => this.#attempt(run)
+    seeds?.stop()
+    // Peers reject such a member, and would apply its announcement to the other one.
+    const { isNameInUse } = seeds ?? memberlist
+    // The hooks of rings may still write and send.
+    await Promise.all([...this.clients].map((client) => step(() => client.leave?.(limit))))
+    await step(() => store?.unpublish())
+    await step(() => messaging?.prepareLeave())
+
+    await step(() => {
+      const retry = isNameInUse ? 'never' : (store?.seedRetry() ?? 'never')
+      if (retry === 'never') return
+      return limit.part(LAST_JOIN_TIMEOUT_MS).run((signal) => memberlist.joinLast(signal, retry !== 'if-lost'))
+    })
+    const flushLimit = limit.part((store?.flushTimeoutMs ?? DEFAULT_FLUSH_TIMEOUT_MS) || Number.POSITIVE_INFINITY)
+    // Members that have just restarted at a new address are still listed as left, but may be the only ones that can
+    // receive the store.
+    if (memberlist.hasPendingMoves) await step(() => flushLimit.run((signal) => memberlist.finishMoves(signal)))
+
+    const stored = step(() => store?.startHandover(limit, isNameInUse))
+    await step(() => messaging?.drain(flushLimit, stored))
+    await stored
+    await step(() => store?.awaitHandover())
+    await step(() => messaging?.sayGoodbye(limit))
+
+    if (!isNameInUse) {
+      await step(() => serf?.leave(limit))
+      await step(() => this.#announce(limit))
+      await step(() => messaging?.finishLateCalls(limit, flushLimit))
+    }
+    await step(() => store?.finishHandover())
+    await step(() => messaging?.finishLastCalls(flushLimit, !isNameInUse))
   }
 
   async #announce(limit: TimeLimit): Promise<void> {
     const timeoutMs = limit.atMost(this.goodbyeTimeoutMs)
     const announced = this.#own.announce(timeoutMs).then((spread) => (this.spread = spread))
     await (timeoutMs === 0 ? announced : limit.allows(announced))
-  }
-
-  async #run(leave: Leave, ...stages: LeaveStage[]): Promise<void> {
-    for (const stage of stages) {
-      const steps = this.#parts.flatMap((part) => part[stage] ?? [])
-      await Promise.all(steps.map((step) => this.#attempt(() => step(leave))))
-    }
   }
 
   async #attempt(step: () => unknown): Promise<void> {
@@ -172,12 +171,17 @@ export class Shutdown implements MemberShutdown {
 
   /** Closes every part even if one fails, so that none keeps the process alive. Rejects with the first error. */
   async #close(): Promise<void> {
-    const stepsOf = (...stages: CloseStage[]): (() => unknown)[] =>
-      stages.flatMap((stage) => this.#parts.flatMap((part) => part[stage] ?? []))
+    const { seeds, messaging, store } = this.#memberlist.parts
     const steps = [
-      ...stepsOf('closeClients', 'closeStore', 'closeMessaging'),
+      ...[...this.clients].map((client) => () => client.close()),
+      () => seeds?.stop(),
+      () => store?.close(),
+      () => messaging?.close(),
       () => this.#own.close(),
-      ...stepsOf('closeFiles', 'closed'),
+      // The store and the memberlist no longer write to the files.
+      () => store?.closeFiles(),
+      () => messaging?.closeListeners(),
+      () => this.onClosed?.(),
     ]
     const errors: unknown[] = []
     for (const step of steps)

@@ -30,7 +30,7 @@ const checks: Checks<MessagingOptions> = {
 export function assertValidArguments(memberlist: Memberlist, options: MessagingOptions): void {
   if (!hasMethods(memberlist, 'storeSupport'))
     throw invalidArgument('the first argument must be a Memberlist. Call new Messaging(memberlist).')
-  if ('handle' in memberlist.asNode) throw invalidArgument('the memberlist already has a Messaging. Share that one.')
+  if (memberlist.parts.messaging) throw invalidArgument('the memberlist already has a Messaging. Share that one.')
   assertOptions(options, checks, (message) =>
     invalidArgument(`${message}. To receive messages and gaps, call messaging.on() or messaging.messages().`),
   )

@@ -69,6 +69,7 @@ import { MessageReaders } from './message-readers.ts'
 import type { BroadcastOptions, GossipOptions, MessagingMethods, SendOptions } from './messaging-methods.ts'
 import { assertValidArguments, type MessagingOptions, type NodeRole } from './messaging-options.ts'
 import { afterMessages, deliverToListeners, isBehind } from './node-message.ts'
+import { type NodeMethods, nodeMethods } from './node-methods.ts'
 import { Replacements } from './replacements.ts'
 import { Reports } from './reports.ts'
 import { assertStillOwner, type OwnsTarget, type RequestOwner, ringRequests, withRingKey } from './ring-requests.ts'
@@ -108,6 +109,8 @@ export class Messaging implements MessagingMethods {
   readonly #topics: Topics
   /** @internal The application's figures for the live page. */
   readonly activity: NodeActivity
+  /** @internal What messaging adds to a node. */
+  readonly methods: NodeMethods
   readonly #clocks: ClockMonitor
   readonly #witness: Witness
   readonly #memberlist: Memberlist
@@ -134,7 +137,7 @@ export class Messaging implements MessagingMethods {
     const support = memberlist.storeSupport()
     const { logger } = support
     const { node, system = support.hasInjectedSystem ? support.system : nodeSystem } = options
-    const { bootId } = memberlist.asNode
+    const { bootId } = memberlist
     const reports = new Reports(memberlist, system, logger)
     const declaredDead = (by: string, incarnation: number): void => this.#declaredDead(by, incarnation)
     const gap = (member: string, isCertain: boolean): void => {
@@ -212,43 +215,27 @@ export class Messaging implements MessagingMethods {
     this.#undelivered = new Undelivered({ ...parts, reports, topics, goodbye, replacements })
     messaging.onReleased = (member) => this.#undelivered.released(member)
     memberlist.onDeclaredDead(declaredDead)
-    const steps = leaveSteps({ ...parts, reports, topics, presences: this.#presences, goodbye })
-    memberlist.shutdown.add({ ...steps, closeMessaging: () => this.close(), closed: () => this.#listeners.close() })
     this.#store = storeConnections({ ...parts, logger, clocks: this.#clocks, replacements })
     this.#listeners = new MessagingListeners(memberlist, reports, this.#readers, node)
-    memberlist.startup.add({
+    this.methods = nodeMethods(this)
+    memberlist.parts.messaging = {
+      ...leaveSteps({ ...parts, reports, topics, presences: this.#presences, goodbye }),
+      api: this,
+      methods: this.methods,
+      problems: () => this.problems(),
+      metrics: () => ({ messaging: this.metrics() }),
       hold: () => messaging.hold(),
       announce: (signal) => this.#announcements.announceStart(signal),
       // Waits for the next event loop turn, so that the application can add its listeners and handlers first.
       release: () => system.afterIo(() => messaging.release()),
-    })
-    memberlist.asNode.provide(this.asNode)
-    memberlist.asNode.addMetrics(() => ({ messaging: this.metrics() }))
-    memberlist.asNode.addProblemSource(() => this.problems())
-  }
-
-  /** @internal What the packages that take a node use of its messaging. */
-  get asNode(): Pick<Messaging, 'activity' | 'handle' | 'request' | 'notify' | 'on' | 'off'> {
-    return {
-      activity: this.activity,
-      handle: this.handle.bind(this),
-      request: this.request.bind(this),
-      notify: this.notify.bind(this),
-      on: this.on.bind(this),
-      off: this.off.bind(this),
+      close: () => this.close(),
+      closeListeners: () => this.#listeners.close(),
     }
   }
 
   /** Whether this object, or its member, was closed. */
   get isClosed(): boolean {
     return this.#core.isClosed
-  }
-
-  /** @internal Returns the reason why `replicate` cannot use this object with a memberlist, if there is one. */
-  storeProblem(memberlist: unknown): string | undefined {
-    if (memberlist !== this.#memberlist)
-      return 'messaging belongs to another memberlist. Pass new Messaging(memberlist).'
-    return this.isClosed ? 'messaging is closed. Close it only after the member has left.' : undefined
   }
 
   /** @internal Called by `replicate`. */

@@ -1,7 +1,7 @@
 /** The steps of messaging in a member's leave. */
 import type { Memberlist } from '@hearsay/membership'
-import { whileOthersListen } from '@hearsay/membership/internal'
-import type { Leave, MemberPart, TimeLimit } from '@hearsay/runtime/internal'
+import { type MessagingPart, whileOthersListen } from '@hearsay/membership/internal'
+import type { TimeLimit } from '@hearsay/runtime/internal'
 import type { MessagingCore } from '../calls/core.ts'
 import type { Presences } from '../presence/presences.ts'
 import type { Topics } from '../topics/topics.ts'
@@ -22,40 +22,45 @@ interface ShutdownParts {
   readonly goodbye: Goodbye
 }
 
-export function leaveSteps(parts: ShutdownParts): MemberPart {
+type LeaveStep = 'follow' | 'prepareLeave' | 'drain' | 'sayGoodbye' | 'finishLateCalls' | 'finishLastCalls'
+
+export function leaveSteps(parts: ShutdownParts): Pick<MessagingPart, LeaveStep> {
   const { memberlist, messaging, reports, presences, witness, goodbye } = parts
   const say = (limit: TimeLimit): Promise<void> =>
     whileOthersListen(memberlist, limit, HANDOVER_TIMEOUT_MS, (signal) => goodbye.say(signal))
   return {
     follow: (leaving) => messaging.drain.follow(leaving),
-    prepare() {
+    prepareLeave() {
       presences.stop()
       witness.stop()
     },
-    drain: (leave) => drainWork(parts, leave),
-    async sayGoodbye({ limit }) {
+    drain: (limit, stored) => drainWork(parts, limit, stored),
+    async sayGoodbye(limit) {
       await say(limit)
       await goodbye.sayInHaste()
     },
-    async afterAnnouncement({ limit, flushLimit }) {
+    async finishLateCalls(limit, flushLimit) {
       // Retry an unacknowledged goodbye: if a partition has just healed, peers would take the leave as proof that no
       // broadcast was lost.
       if (goodbye.isUnconfirmed) await say(limit)
       await flushLimit.run((signal) => messaging.drain.finishLateArrivals(signal))
     },
     // The application may send until `leave()` resolves, so a call can be in flight long after the drain.
-    async finishCalls({ flushLimit, isNameInUse }) {
+    async finishLastCalls(limit, mayWait) {
       const isUnacknowledged = (): boolean => messaging.unfinished().members.length > 0
-      if (!isNameInUse)
-        await flushLimit.part(LAST_CALLS_MS).run((signal) => messaging.drain.finishLastCalls(isUnacknowledged, signal))
+      if (mayWait)
+        await limit.part(LAST_CALLS_MS).run((signal) => messaging.drain.finishLastCalls(isUnacknowledged, signal))
       if (!messaging.isClosed) reports.cutShort(messaging)
     },
   }
 }
 
 /** Drains this member's pending work, even if it has no peers. New requests are restricted first, and then rejected. */
-async function drainWork({ memberlist, messaging, topics }: ShutdownParts, leave: Leave): Promise<void> {
-  const { stored, flushLimit: limit } = leave
+async function drainWork(
+  { memberlist, messaging, topics }: ShutdownParts,
+  limit: TimeLimit,
+  stored: Promise<void>,
+): Promise<void> {
   const { drain } = messaging
   const finishStarted = (signal: AbortSignal): Promise<void> => drain.finishStarted(signal)
   const timeoutMs = limit.atMost(Number.POSITIVE_INFINITY)

@@ -9,7 +9,7 @@ import type { RingStore } from '../options/ring-options.ts'
 
 type Listener = (change: { readonly key: string; readonly value: unknown }) => void
 
-interface SavedStore extends Pick<RingStore, 'saveFiles'> {
+interface SavedStore extends Pick<RingStore, 'files'> {
   on(type: 'change', listener: Listener, filter: (change: { readonly type: { codecId: string } }) => boolean): unknown
   off(type: 'change', listener: Listener): unknown
 }
@@ -18,9 +18,9 @@ interface SavedStore extends Pick<RingStore, 'saveFiles'> {
 export function saveDurableEntries(store: SavedStore): () => void {
   const seen = new Map<string, RingDesc>()
   const onChange: Listener = ({ key, value }) => {
-    if (!store.saveFiles || !(value instanceof RingDesc)) return void seen.delete(key)
+    if (!store.files || !(value instanceof RingDesc)) return void seen.delete(key)
     // The data directory reports a failed save, and retries it.
-    if (movesDurableEntry(seen.get(key) ?? RingDesc.empty, value)) store.saveFiles().catch(() => {})
+    if (movesDurableEntry(seen.get(key) ?? RingDesc.empty, value)) store.files.save().catch(() => {})
     seen.set(key, value)
   }
   store.on('change', onChange, ({ type }) => type.codecId === ringDesc.codecId)

@@ -10,12 +10,11 @@ import {
   internal,
   type MemberShutdown,
   mustWithoutValue,
-  type NodeView,
   required,
   runsHearsay,
   type TimeLimit,
 } from '@hearsay/runtime/internal'
-import { assertOptionsObject } from '../arguments.ts'
+import { assertOptionsObject, invalidCall } from '../arguments.ts'
 import { invalidOptions, RingError } from '../errors.ts'
 import { routingMarkOf, withOrigin, withRandomId } from '../instances/marks.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'
@@ -71,6 +70,28 @@ type RequestOwner = (
   key: RequestKey,
 ) => Promise<unknown>
 
+/** @internal What rings use of a `Messaging`. */
+export interface RingMessaging {
+  connectRings(
+    ownsKey: (key: RequestKey) => boolean,
+    handling: (key: RequestKey, handler: Promise<unknown> | undefined) => void,
+  ): RequestOwner
+  captureBody(body: unknown): unknown
+  readonly methods: MemberMovesOptions['messaging']
+}
+
+interface MemberSupport
+  extends Readonly<Record<'isDskitTransport' | 'hasRandomName' | 'isInProcess' | 'hasInjectedSystem', boolean>> {
+  readonly system: RingInit['system']
+  readonly logger: MemberRingsOptions['logger']
+}
+
+interface RingsPart {
+  readonly api: object
+  readonly methods: object
+  connect(): void
+}
+
 /** Options of {@link MemberRings}. */
 export interface MemberRingsOptions extends Pick<WatchDeathsOptions, 'store' | 'logger'> {
   /** A `Memberlist` from `@hearsay/membership` that has not been started. */
@@ -87,28 +108,15 @@ export interface MemberRingsOptions extends Pick<WatchDeathsOptions, 'store' | '
     /** @internal */
     readonly shutdown: MemberShutdown
     /** @internal */
-    readonly asNode: NodeView
+    readonly parts: { readonly messaging?: { readonly api: object }; rings?: RingsPart }
     /** @internal */
-    storeSupport(): Readonly<Record<'isDskitTransport' | 'hasRandomName' | 'isInProcess', boolean>>
+    storeSupport(): MemberSupport
   }
-  /** That memberlist's `Messaging` from `@hearsay/messaging`, which requests need. Default: none. */
-  readonly messaging?:
-    | {
-        send(member: string, body: never): Promise<void>
-        /** @internal */
-        connectRings(
-          ownsKey: (key: RequestKey) => boolean,
-          handling: (key: RequestKey, handler: Promise<unknown> | undefined) => void,
-        ): RequestOwner
-        /** @internal */
-        readonly asNode: MemberMovesOptions['messaging']
-        /** @internal */
-        captureBody(body: unknown): unknown
-      }
-    | undefined
-  /** Returns where an instance saves its tokens, such as `dataDir.tokenStore(key, id)`. Default: they are not saved. */
+  /** That memberlist's `Messaging` from `@hearsay/messaging`, which requests need. It is also used if it is omitted. */
+  readonly messaging?: { send(member: string, body: never): Promise<void> } | undefined
+  /** Returns where an instance saves its tokens. Default: in the store's `DataDir`, if it has one. */
   readonly tokenStore?: ((key: string, instanceId: string) => TokenStore | undefined) | undefined
-  /** Clocks, timers and the random source. Default: those of Node.js. */
+  /** Clocks, timers and the random source. Default: those of the memberlist. */
   readonly system?: RingInit['system']
   /** @internal The settings that only a node has. */
   readonly node?:
@@ -141,6 +149,16 @@ const checks: Checks<MemberRingsOptions> = {
  * that the store keeps the seeds' rings.
  */
 export class MemberRings {
+  /** @internal What the rings add to a node. */
+  readonly methods: {
+    ring: MemberRings['get']
+    rings: MemberRings['keys']
+    partitionRing: MemberRings['partitionRing']
+  } = {
+    ring: this.get.bind(this),
+    rings: () => this.keys(),
+    partitionRing: this.partitionRing.bind(this),
+  }
   readonly #options: MemberRingsOptions
   readonly #store: RingStore
   /** Whether the rings are in etcd or Consul instead of the member's own store. */
@@ -148,9 +166,9 @@ export class MemberRings {
   readonly #writesMarks: boolean
   readonly #deaths: MemberDeathWatch
   readonly #ownedKeys: OwnedKeys
-  readonly #moves: MemberMoves | undefined
-  readonly #captureBody: RingOptions['captureBody']
-  readonly #requestOwner: RequestOwner | undefined
+  #moves: MemberMoves | undefined
+  #captureBody: RingOptions['captureBody']
+  #requestOwner: RequestOwner | undefined
   // Invariant: `#ownedKeys` has exactly these rings.
   readonly #rings = new RingCache((ring) => this.#ownedKeys.remove(ring))
   // Invariant: a key keeps its ring.
@@ -159,13 +177,22 @@ export class MemberRings {
   /** Throws {@link RingError} OPTION_INVALID. */
   constructor(options: MemberRingsOptions) {
     assertOptions(options, checks, invalidOptions())
-    const { memberlist, store, messaging, logger, system, node } = options
+    const { memberlist, store, messaging, node } = options
+    const support = memberlist.storeSupport()
+    const { logger = support.logger ?? false, system = support.hasInjectedSystem ? support.system : undefined } =
+      options
+    const problem = memberlist.parts.rings
+      ? 'the memberlist already has a MemberRings. Share that one.'
+      : messaging && messaging !== memberlist.parts.messaging?.api
+        ? 'messaging belongs to another memberlist. Pass new Messaging(memberlist).'
+        : undefined
+    if (problem) throw new RingError('OPTION_INVALID', problem)
     if (memberlist.phase !== 'new')
       throw new RingError(
         'OPTION_INVALID',
         'the memberlist has already been started. Create MemberRings before memberlist.start().',
       )
-    this.#options = options
+    this.#options = { ...options, logger, system }
     this.#store = node?.ringStore ?? store
     this.#isExternal = this.#store !== store
     // Entries in an external store do not record their member: readers in other clusters would not know it, and treat
@@ -187,25 +214,27 @@ export class MemberRings {
       holderOf: (key, id) => this.#moves?.find(key)?.holder(id),
       createReader,
     })
-    if (messaging && writesMarks)
-      this.#moves = new MemberMoves({
-        memberlist,
-        messaging: messaging.asNode,
-        deaths,
-        system: (system ?? nodeSystem) as RingSystem,
-        logger: ringLoggerOf(options),
-        createReader,
-      })
-    this.#captureBody = messaging?.captureBody
-    this.#requestOwner = messaging?.connectRings(
+    memberlist.shutdown.clients.add({ leave: (limit) => this.#leave(limit), close: () => this.close() })
+    memberlist.parts.rings = { api: this, methods: this.methods, connect: () => this.#connect(createReader) }
+  }
+
+  #connect(createReader: (key: string) => Ring): void {
+    const { memberlist, system = nodeSystem } = this.#options
+    const messaging = memberlist.parts.messaging?.api as RingMessaging | undefined
+    if (messaging === undefined) return
+    this.#captureBody = messaging.captureBody
+    this.#requestOwner = messaging.connectRings(
       (key) => this.#ownedKeys.owns(key),
       (key, handler) => 'instance' in key && this.#ownedKeys.holderOf(key)?.handling(handler),
     )
-    memberlist.shutdown.add({ leaveRings: ({ limit }) => this.#leave(limit), closeClients: () => this.close() })
-    memberlist.asNode.provide({
-      ring: this.get.bind(this),
-      rings: () => this.keys(),
-      partitionRing: (key: string) => this.partitionRing(key),
+    if (!this.#writesMarks) return
+    this.#moves = new MemberMoves({
+      memberlist,
+      messaging: messaging.methods,
+      deaths: this.#deaths,
+      system: system as RingSystem,
+      logger: ringLoggerOf(this.#options),
+      createReader,
     })
   }
 
@@ -254,7 +283,11 @@ export class MemberRings {
   }
 
   /** Returns the Mimir or Tempo partition ring stored under `key`, like `node.partitionRing`. */
-  partitionRing(key: string): PartitionRing {
+  partitionRing(key: string): PartitionRing
+  partitionRing(key: string, extra?: unknown): PartitionRing {
+    // `keys.map(node.partitionRing)` passes an index.
+    if (extra !== undefined && typeof extra !== 'number')
+      throw invalidCall('partitionRing()', 'takes only a key: pass options to own()')
     const { memberlist, logger, system } = this.#options
     const known =
       this.#partitionRings.get(key) ??
@@ -318,8 +351,8 @@ export class MemberRings {
   }
 
   #tokenStore(key: string, instanceId: string, path: string | undefined): TokenStore | undefined {
-    const { tokenStore, node } = this.#options
-    if (path === undefined) return tokenStore?.(key, instanceId)
+    const { store, tokenStore = (store as RingStore).files?.tokenStore, node } = this.#options
+    if (path === undefined) return tokenStore?.(key, instanceId) as TokenStore | undefined
     if (node) return node.tokensFile(path, instanceId)
     throw new RingError('OPTION_INVALID', 'tokensFile: only a node has this option. Pass tokenStore to MemberRings.')
   }

@@ -71,8 +71,8 @@ export interface RingStore {
   declare?(type: ValueType<unknown>): void
   /** The keys that are known to hold a ring of instances, for `node.rings()`. */
   ringKeys?(): readonly string[]
-  /** @internal Set by a `DataDir`. Saves the store now. */
-  readonly saveFiles?: (() => Promise<boolean>) | undefined
+  /** @internal Set by a `DataDir`. */
+  readonly files?: { save(): Promise<boolean>; tokenStore(key: string, instanceId: string): object } | undefined
   /** @internal The shutdown of the member that replicates this store. */
   readonly shutdown?: MemberShutdown | undefined
   /** @internal The entries of other programs that may be outdated, and so justify no automatic edit. */
@@ -438,7 +438,7 @@ export function assertCanJoin(ring: RingOptions, { keepOnLeave }: JoinOptions): 
     "needs an id that stays the same across restarts, but this one is the member's random name. Set the member's name or instanceId",
   )
   problems.require(
-    !keepOnLeave || !ring.isDefined || !asksForReplicas(ring) || !ring.needsSavedStore || Boolean(ring.store.saveFiles),
+    !keepOnLeave || !ring.isDefined || !asksForReplicas(ring) || !ring.needsSavedStore || Boolean(ring.store.files),
     'keepOnLeave',
     'needs a store that is saved, or the entry would be lost when all members stop, and reads would miss its data. Pass dataDir to createNode(), or give the store a DataDir. Pass false if the instance has no data',
   )

@@ -28,7 +28,7 @@ provides<MessagingHost, Memberlist>()
 provides<MemberRingsOptions['memberlist'], Memberlist>()
 provides<NonNullable<MemberRingsOptions['messaging']>, Messaging>()
 provides<Omit<MemberRingsOptions['store'], 'ringKeys'>, KvStore>()
-provides<Omit<RingStore, 'shutdown' | 'saveFiles'>, MultiRingStore>()
+provides<Omit<RingStore, 'shutdown' | 'files'>, MultiRingStore>()
 
 type NodeMetrics = ReturnType<HearsayNode['metrics']>
 provides<AdminNode, HearsayNode>()

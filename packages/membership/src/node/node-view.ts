@@ -1,7 +1,8 @@
-/** A member in the shape of a node, for the packages that take either. Its parts add their own methods. */
+/** A member in the shape of a node. `createNode` returns one, and the packages that take a node get one. */
 import type { ProblemLogger } from '@hearsay/runtime'
-import { type NodeView, startedAtMs, uuid } from '@hearsay/runtime/internal'
-import type { Encryption, Keyring } from '@hearsay/wire'
+import { startedAtMs } from '@hearsay/runtime/internal'
+import type { Keyring } from '@hearsay/wire'
+import type { Parts, SeedStatus } from '../contract/parts.ts'
 import type { MemberProblem } from '../contract/problems.ts'
 import type { TaggedMember, TaggedMemberEvent } from '../io/member-tags.ts'
 import type { MemberlistMetrics } from '../io/metrics.ts'
@@ -16,28 +17,24 @@ interface SignalOption {
 interface Memberlist {
   readonly name: string
   readonly address: string
+  readonly bootId: string
   readonly phase: string
   readonly self: TaggedMember
-  readonly keyring: Keyring
-  readonly encryption: Encryption
-  readonly startup: { readonly isRunning: boolean }
+  readonly settings: MemberlistSettings
+  readonly parts: Parts
+  readonly isStarting: boolean
   readonly shutdown: { readonly isLeaving: boolean }
+  readonly latestJoin: readonly JoinedSeed[]
   readonly hasSeeds: boolean
   readonly hasOnlyOtherSeeds: boolean
   readonly hasJoined: boolean
   readonly isFetchingState: boolean
   hasJoinedSeed(seed: string): boolean
-  members(): readonly TaggedMember[]
+  members(filter?: unknown): readonly TaggedMember[]
   member(name: string): TaggedMember | undefined
-  events(options: SignalOption): AsyncIterableIterator<TaggedMemberEvent>
+  events(options?: SignalOption): AsyncIterableIterator<TaggedMemberEvent>
   problems(): readonly MemberProblem[]
   metrics(): MemberlistMetrics
-}
-
-interface SeedStatus {
-  readonly seed: string
-  readonly outcome: 'pending' | 'joined' | 'failed'
-  readonly reason?: string
 }
 
 interface OwnMetrics {
@@ -45,67 +42,48 @@ interface OwnMetrics {
   readonly transport: ReturnType<MemberlistSettings['transport']['stats']>
 }
 
-export class MemberAsNode implements NodeView {
-  /** The results of the application's latest join. A `SeedJoiner` has its own, and replaces `seeds` and `joined`. */
-  latestJoin: readonly JoinedSeed[] = []
+/** The methods of the parts are assigned to it. `HearsayNode` and `NodeInternals` document its members. */
+export class NodeView {
+  readonly name: string
+  readonly bootId: string
   readonly #memberlist: Memberlist
-  readonly #settings: MemberlistSettings
   readonly #problemSources: (() => readonly MemberProblem[])[] = []
-  readonly #metricSources: (() => object)[] = []
-  #bootId: string | undefined
   #hasJoined = false
 
-  constructor(memberlist: Memberlist, settings: MemberlistSettings) {
+  constructor(memberlist: Memberlist) {
+    this.name = memberlist.name
+    this.bootId = memberlist.bootId
     this.#memberlist = memberlist
-    this.#settings = settings
-  }
-
-  provide(members: object): void {
-    Object.defineProperties(this, Object.getOwnPropertyDescriptors(members))
-  }
-
-  addMetrics(source: () => object): void {
-    this.#metricSources.push(source)
-  }
-
-  addProblemSource(source: () => readonly MemberProblem[]): void {
-    this.#problemSources.push(source)
-  }
-
-  get name(): string {
-    return this.#memberlist.name
   }
 
   get address(): string {
     return this.#memberlist.address
   }
 
-  get bootId(): string {
-    this.#bootId ??= uuid(this.#settings.system)
-    return this.#bootId
+  get joined(): boolean {
+    const { phase, isStarting, parts } = this.#memberlist
+    if (this.#hasJoined || phase === 'new' || isStarting || parts.store?.isMergingState) return this.#hasJoined
+    this.#hasJoined = parts.seeds?.joined ?? this.#hasJoinedSeeds()
+    return this.#hasJoined
   }
 
-  /** Whether the member has the state of its seeds' cluster, or has no seed but itself. */
-  get joined(): boolean {
+  #hasJoinedSeeds(): boolean {
     const memberlist = this.#memberlist
-    if (this.#hasJoined) return true
-    if (memberlist.phase !== 'running' || memberlist.startup.isRunning) return false
     if (!memberlist.hasSeeds) return true
     if (memberlist.isFetchingState) return false
     const seeds = this.seeds()
     const isJoined = ({ outcome }: SeedStatus): boolean => outcome === 'joined'
-    this.#hasJoined = memberlist.hasJoined
+    return memberlist.hasJoined
       ? !memberlist.hasOnlyOtherSeeds || seeds.some(isJoined) || hasOlderMember(memberlist)
       : seeds.length > 0 && seeds.every(isJoined)
-    return this.#hasJoined
   }
 
   get keyring(): Keyring {
-    return this.#memberlist.keyring
+    return this.#memberlist.settings.encryption.keyring
   }
 
   get encryption(): { readonly verifyIncoming: boolean; readonly verifyOutgoing: boolean } {
-    const { verifyIncoming = true, verifyOutgoing = true } = this.#memberlist.encryption
+    const { verifyIncoming = true, verifyOutgoing = true } = this.#memberlist.settings.encryption
     return { verifyIncoming, verifyOutgoing }
   }
 
@@ -114,50 +92,60 @@ export class MemberAsNode implements NodeView {
   }
 
   get sharedSystem(): MemberlistSettings['system'] | undefined {
-    return this.#settings.hasInjectedSystem ? this.#settings.system : undefined
+    const { hasInjectedSystem, system } = this.#memberlist.settings
+    return hasInjectedSystem ? system : undefined
   }
 
   get sharedLogger(): ProblemLogger | undefined {
-    return this.#settings.logger
+    return this.#memberlist.settings.logger
   }
 
-  members(): readonly TaggedMember[] {
-    return this.#memberlist.members()
+  members(filter?: unknown): readonly TaggedMember[] {
+    return this.#memberlist.members(filter)
   }
 
   member(name: string): TaggedMember | undefined {
     return this.#memberlist.member(name)
   }
 
-  events(options: SignalOption): AsyncIterableIterator<TaggedMemberEvent> {
+  events(options?: SignalOption): AsyncIterableIterator<TaggedMemberEvent> {
     return this.#memberlist.events(options)
   }
 
   seeds(): readonly SeedStatus[] {
-    return this.latestJoin.map((result) => {
+    const { parts, latestJoin } = this.#memberlist
+    if (parts.seeds) return parts.seeds.status()
+    return latestJoin.map((result) => {
       const { seed } = result
       if (result.ok || result.isSelf || this.#memberlist.hasJoinedSeed(seed)) return { seed, outcome: 'joined' }
       return { seed, outcome: 'failed', reason: result.reason }
     })
   }
 
-  /** `MemberRings` replaces this. */
+  /** `MemberRings` has its own. */
   rings(): readonly string[] {
     return []
   }
 
+  addProblemSource(source: () => readonly MemberProblem[]): void {
+    this.#problemSources.push(source)
+  }
+
   problems(): readonly MemberProblem[] {
-    return [...this.#memberlist.problems(), ...this.#problemSources.flatMap((source) => source())]
+    const { messaging, store } = this.#memberlist.parts
+    const own = [this.#memberlist, messaging, store].flatMap((part) => part?.problems() ?? [])
+    return [...own, ...this.#problemSources.flatMap((source) => source())]
   }
 
   metrics(): OwnMetrics {
-    const own = { membership: this.#memberlist.metrics(), transport: this.#settings.transport.stats() }
-    return Object.assign(own, ...this.#metricSources.map((source) => source()))
+    const { parts, settings } = this.#memberlist
+    const ofParts = { ...parts.store?.metrics(), ...parts.messaging?.metrics() }
+    return { membership: this.#memberlist.metrics(), transport: settings.transport.stats(), ...ofParts }
   }
 }
 
 /** Whether a live member started before this one, so that this one has joined its cluster and not the reverse. */
-export function hasOlderMember(memberlist: Memberlist): boolean {
+export function hasOlderMember(memberlist: Pick<Memberlist, 'self' | 'members'>): boolean {
   const ownMs = startedAtMs(memberlist.self.incarnation) ?? Number.NEGATIVE_INFINITY
   return memberlist
     .members()

@@ -1,0 +1,15 @@
+import type { ProblemFields } from '@hearsay/runtime'
+
+/** @internal The directory in which a store is saved, as the other parts of its member find it. */
+export interface StoreFiles {
+  readonly incarnationStore: { load(): Promise<number | undefined>; save(incarnation: number): Promise<void> }
+  /** Returns where an instance of a ring saves its tokens. */
+  tokenStore(ringKey: string, instanceId: string): object
+  /** Locks the directory, and restores the store. */
+  open(): Promise<void>
+  /** Saves the store now, and resolves with whether that has succeeded. */
+  save(): Promise<boolean>
+  problems(): readonly { readonly code: ProblemFields['code']; readonly message: string }[]
+  /** Makes the final save, and resolves with the cause if a write is in no save. */
+  close(): Promise<Error | undefined>
+}
