@@ -7,6 +7,8 @@ const HANDOVER_COMPONENT = 0x6865_6177n
 const NO_DATA = 1n
 /** The instance has data from before the ring had `handover`, which the entries still place. */
 const UNPLACED = 2n
+/** The key in `versions` of an instance that has not been ACTIVE since its entry was created. */
+const NEW_COMPONENT = 0x6865_6179n
 
 /** Whether moves place the ring's keys. That starts when all instances of an older ring have the hooks. */
 export function hasHandover({ instances }: Pick<AdminRingView, 'instances'>): boolean {
@@ -17,3 +19,6 @@ export function hasHandover({ instances }: Pick<AdminRingView, 'instances'>): bo
 
 /** Whether an instance with `handover` is yet to copy its data. */
 export const isEmpty = ({ versions }: InstanceView): boolean => versions.get(HANDOVER_COMPONENT) === NO_DATA
+
+/** Whether an instance has never been ACTIVE. */
+export const isNew = ({ versions }: InstanceView): boolean => versions.has(NEW_COMPONENT)

@@ -4,7 +4,7 @@ import { operationMasks } from '../dskit/operations.ts'
 import { isIngesterRing } from './components.ts'
 import type { RingFacts } from './facts.ts'
 import type { Quorum } from './findings.ts'
-import { hasHandover, isEmpty } from './handover-marks.ts'
+import { hasHandover, isEmpty, isNew } from './handover-marks.ts'
 import { isKept, needsQuorum } from './ring-health.ts'
 
 /** The ring operation for writes. The distributors of Mimir and Loki do not replace a replica that is leaving. */
@@ -23,11 +23,12 @@ export function quorumOf(ring: RingFacts): Quorum | undefined {
 
 /**
  * With `handover`, an instance that joins or leaves costs no key a replica, and reads need the same replicas as writes.
- * A restarted instance that copies its keys does cost one, but only the status of the moves tells it from a new one.
+ * A restarted instance that copies its keys does cost one. The status of the moves tells it from a new one, and so
+ * does its entry unless that was removed meanwhile.
  */
 function quorumWithHandover({ view, moves }: RingFacts): Quorum | undefined {
   const unavailable = new Set(moves?.unavailable)
-  const isJoining = (each: InstanceView): boolean => isEmpty(each) && !unavailable.has(each.id)
+  const isJoining = (each: InstanceView): boolean => isEmpty(each) && (moves ? !unavailable.has(each.id) : isNew(each))
   const isLeaving = (each: InstanceView): boolean =>
     each.state === 'LEAVING' && each.isHeartbeatHealthy && !isKept(each)
   const without = (isLeftOut: (each: InstanceView) => boolean): RingFacts['view'] =>

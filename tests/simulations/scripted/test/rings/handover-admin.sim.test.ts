@@ -19,8 +19,7 @@ async function filled(names: readonly string[], replicationFactor = 3) {
   }
   const metrics = async (member: Member) => (await get(member, '/metrics')).match(/^hearsay_ring_.*/gm) ?? []
   const json = async (path: string) => JSON.parse(await get(cluster.gateway, path))
-  const findings = async (member = cluster.gateway) =>
-    JSON.parse(await get(member, '/api/v1/overview')).node.findings ?? []
+  const findings = async () => (await json('/api/v1/overview')).node.findings ?? []
   const write = () => new Promise<void>((resolve) => cluster.world.schedule(1000, resolve))
   return { cluster, stores, metrics, json, findings, slow: { hooks: { write } } }
 }
@@ -84,3 +83,13 @@ it.each([1, 3])(
     ])
   },
 )
+
+it('the checks report a lost quorum while two replicas of a key restore their data', async () => {
+  const { cluster, stores, findings } = await filled(['a', 'b', 'c', 'd', 'e'])
+  await cluster.kill(...stores.slice(3))
+  for (const name of ['d', 'e'])
+    void cluster.join(name, { hooks: { write: () => new Promise(() => {}) } }).catch(() => {})
+  await cluster.wait(5000)
+  const remedy = expect.stringContaining('Wait until these instances have copied their data')
+  expect(await findings()).toMatchObject([{ code: 'QUORUM_LOST', remedy }])
+})
