@@ -118,6 +118,12 @@ describe('the local clock', () => {
     expect(await hearPeers(0, [0, 0, 24 * HOUR_MS])).toEqual(new Set(['HEARSAY_VALUE_FROM_FUTURE']))
   })
 
+  it('is not reported when two old snapshots arrive as far apart as they were taken', async () => {
+    const { lines, clock, trueMs, hear } = setUp()
+    for (let count = 0; count < 2; count++, clock.ms += 5000) await hear(written('peer', trueMs() - 2 * HOUR_MS))
+    expect(lines).toEqual([])
+  })
+
   it('is not reported when old values arrive late', async () => {
     const { lines, clock, trueMs, hear } = setUp()
     for (let count = 0; count < 100; count++, clock.ms += 100)

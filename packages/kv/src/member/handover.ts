@@ -275,6 +275,8 @@ export class Handover {
     const data = new Map(link.data())
     // A removal may have no entry, and travels in the deletion log.
     if (data.has(LOG_PAIR.key)) for (const key of own) data.set(key, link.codecIdOf(key))
+    // Every hearsay member keeps the log, but one with anti-entropy shows it only to a member that joins.
+    if (isHearsay) data.delete(LOG_PAIR.key)
     return syncByPushPull({
       exchange: () => exchange().catch(() => undefined),
       data,
