@@ -63,7 +63,9 @@ export async function found(
     const answer = await link.callMember(member, 'found', { ...founder, isRelease: false }).catch(codeOf)
     // A member without rings or messaging runs no instance.
     if (answer === 'NO_HANDLER' || answer === 'NOT_SUPPORTED') continue
-    if (typeof answer === 'object' && answer.layout) await follow(link, answer.layout)
+    if (typeof answer === 'object' && answer.layout) link.adopt(answer.layout)
+    // Any request may have brought a layout meanwhile, also one that this member has given up before.
+    if (link.layout) await giveUpIfUnused(link, link.layout)
     hasConsent = typeof answer === 'object' && answer.founder?.id === founder.id && link.layout === undefined
     if (!hasConsent) break
   }
@@ -79,10 +81,9 @@ export async function found(
   )
 }
 
-/** Takes a witness's layout if an instance still has it. Otherwise it is that of a ring whose instances have left. */
-async function follow(link: RingLink, layout: Layout): Promise<void> {
-  link.adopt(layout)
+/** Gives up a layout of which no instance has data. It is that of a ring whose instances have left. */
+async function giveUpIfUnused(link: RingLink, layout: Layout): Promise<void> {
   const states = await Promise.all(layout.seats.map(({ id }) => link.greet(id)))
   const isInUse = states.some((each) => each !== undefined && each.state !== 'empty')
-  if (!isInUse && link.layout && link.holdersOf(link.layout.lineage).length === 0) link.set(undefined)
+  if (!isInUse && link.layout === layout && link.holdersOf(layout.lineage).length === 0) link.set(undefined)
 }

@@ -112,7 +112,8 @@ export class MovingInstance {
       if (holder.record.isUnplaced) obstaclesToFounding(link, holder.id, false)
       await this.#spread(signal)
       if (holder.hasData) await this.#removeDead(0, signal)
-      const onTurn = (): void => void this.#show(InstanceState.LEAVING)
+      // A kept entry that is LEAVING means that its instance has stopped, and callers would skip it.
+      const onTurn = (): void => void (holder.record.isKept || this.#show(InstanceState.LEAVING))
       await this.#awaitJoiners(signal)
       await runMove(link, { kind: 'leave', id: holder.id, isNeeded, onTurn, stallMs: LEAVE_STALL_MS, signal })
     } catch (error) {
@@ -372,9 +373,14 @@ export class MovingInstance {
     }
   }
 
-  /** Whether another instance of the layout runs. */
+  /** Whether another instance of the layout may have data. One that seems dead may be behind a partition. */
   #hasSuccessor({ seats }: Layout): boolean {
-    return seats.some(({ id }) => id !== this.holder.id && this.#link.routeTo(id) !== undefined)
+    const link = this.#link
+    const hasEnded = (id: string): boolean => {
+      const entry = link.host.view().instance(id)
+      return entry !== undefined && link.hasEnded(entry) && link.routeTo(id) === undefined
+    }
+    return seats.some(({ id }) => id !== this.holder.id && !hasEnded(id))
   }
 
   /** The only instance of a ring waits for one that is joining, as in a deploy that starts the new process first. */

@@ -9,6 +9,8 @@ import { RingError } from '../errors.ts'
 export const MAX_SEATS = 1024
 /** Maximum number of tokens in a layout, which has to fit into one request. */
 export const MAX_LAYOUT_TOKENS = 1024 * 1024
+/** Maximum number of earlier layouts that a layout records. A call that outlasts them sends its requests again. */
+export const MAX_PAST_LAYOUTS = 32
 
 /** An instance's place in a layout. */
 export interface Seat {
@@ -54,6 +56,14 @@ export interface Layout extends Version {
   /** Includes an instance that is joining or leaving. */
   readonly seats: readonly Seat[]
   readonly move: Move | null
+  /** What the latest steps have replaced, newest first. A caller needs it for the layouts that it has skipped. */
+  readonly past?: readonly Replaced[]
+}
+
+/** The move before a step, and the seat that the step has removed. */
+interface Replaced {
+  readonly move: Move | null
+  readonly seat: Seat | null
 }
 
 export type Step = { readonly stamp: number } & (
@@ -84,6 +94,21 @@ export function seatsOf({ seats, move }: Layout, time: 'current' | 'future'): re
 }
 
 export function afterStep(layout: Layout, step: Step): Layout {
+  const next = applied(layout, step)
+  const { move, past = [] } = layout
+  const seat = move && seatOf(next, move.id) === undefined ? seatOf(layout, move.id)! : null
+  return { ...next, past: [{ move, seat }, ...past].slice(0, MAX_PAST_LAYOUTS) }
+}
+
+/** Returns a layout that places the keys as the previous one did, or `undefined` if that is no longer recorded. */
+export function beforeStep(layout: Layout): Layout | undefined {
+  const [replaced, ...past] = layout.past ?? []
+  if (replaced === undefined) return undefined
+  const seats = seatsOf(layout, 'current').concat(replaced.seat ?? [])
+  return { ...layout, epoch: layout.epoch - 1, seats, move: replaced.move, past }
+}
+
+function applied(layout: Layout, step: Step): Layout {
   const epoch = layout.epoch + 1
   const next = { ...layout, epoch, stamp: step.stamp, move: null }
   if (step.kind === 'abort') return { ...next, seats: seatsOf(layout, 'current') }
@@ -101,10 +126,13 @@ export function afterStep(layout: Layout, step: Step): Layout {
 
 /** Returns a layout from a peer or a file. Throws {@link RingError} MOVE_FAILED if it is malformed or too large. */
 export function checkedLayout(layout: Layout): Layout {
-  const { seats, lineage, epoch, stamp, replicationFactor } = layout
+  const { seats, lineage, epoch, stamp, replicationFactor, past = [] } = layout
   const isSeat = (seat: Seat): boolean => typeof seat?.id === 'string' && Array.isArray(seat.tokens)
   const isValid = [lineage, epoch, stamp, replicationFactor].every(Number.isSafeInteger) && Array.isArray(seats)
-  if (!isValid || !seats.every(isSeat)) throw new RingError('MOVE_FAILED', 'the layout of the ring is malformed')
+  const isPast = (each: Replaced): boolean => each?.seat === null || isSeat(each?.seat)
+  const hasPast = Array.isArray(past) && past.length <= MAX_PAST_LAYOUTS && past.every(isPast)
+  if (!isValid || !hasPast || !seats.every(isSeat))
+    throw new RingError('MOVE_FAILED', 'the layout of the ring is malformed')
   if (seats.length > MAX_SEATS || seats.reduce((sum, { tokens }) => sum + tokens.length, 0) > MAX_LAYOUT_TOKENS)
     throw new RingError(
       'MOVE_FAILED',

@@ -140,7 +140,7 @@ export class RingLink {
     const { host, layout } = this
     if (this.#local.has(id)) return host.name
     const entry = host.view().instance(id)
-    if (entry?.state === 'LEAVING' && isKept(entry.versions, false) && layout?.move?.id !== id) return undefined
+    if (entry?.state === 'LEAVING' && isKept(entry.versions, false)) return undefined
     const member = entry && host.memberOf(entry)
     if (member !== undefined) return member
     // The entry may be older than the layout, or missing.

@@ -5,7 +5,7 @@ import { handoverIn } from '../instances/marks.ts'
 import { afterStep, checkedLayout, type Layout, type Move, type MoveKind, type Seat, type Step } from './layout.ts'
 import { CONTROL_TIMEOUT_MS, Outdated, type RingLink } from './link.ts'
 import { Placement } from './placement.ts'
-import { copiesOf, missingSources } from './plan.ts'
+import { copiesOf, missingSources, missingTargets } from './plan.ts'
 import type { Progress } from './protocol.ts'
 import { decide } from './votes.ts'
 
@@ -197,10 +197,8 @@ class Mover {
     for (;;) {
       const copies = copiesOf(placement, absent)
       const isPresent = (id: string): boolean => !absent.includes(id)
-      const stranded = placement.groups.flatMap(({ current, future }) =>
-        future.some(isPresent) ? [] : [...current, ...future],
-      )
-      if (stranded.length > 0 && !this.move.acceptsLoss) throw new Blocked(stranded)
+      const missing = missingTargets(placement, absent)
+      if (missing.length > 0 && !this.move.acceptsLoss) throw new Blocked(missing)
       const targets = [...new Set(copies.map(({ target }) => target))].filter(isPresent)
       const results = await Promise.all(targets.map((id) => this.#pull(placement.layout, id, [...absent], progress)))
       if (results.every(Boolean)) return absent

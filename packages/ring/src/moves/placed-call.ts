@@ -2,6 +2,7 @@
  * One call to the replicas of a ring with `handover`. Each request names the caller's layout. A replica with another
  * refuses it, the side that is behind catches up, and the call continues with the responses that it has.
  */
+import type { Disarm } from '@hearsay/runtime'
 import { codeOf, messageOf, shown, whenAborted } from '@hearsay/runtime/internal'
 import { type ReplicaFailure, RingError } from '../errors.ts'
 import { isMistake } from '../options/ask-instance.ts'
@@ -12,8 +13,9 @@ import type { Placement, Replicas } from './placement.ts'
 
 /** The errors after which the handler has not run. */
 const NOT_RUN: readonly unknown[] = ['NOT_OWNER', 'UNKNOWN_MEMBER', 'UNREACHABLE', 'INSTANCE_UNREACHABLE']
-/** How long a call that lacks a quorum tries stopped replicas again, since news of their restart may be late. */
+/** How long a call that cannot reach a quorum tries stopped replicas again, since news of their restart may be late. */
 const GRACE_MS = 2000
+/** Interval at which a call that has not settled tries stopped replicas again. */
 const RETRY_MS = 100
 /**
  * The first pause before a replica that waits for the next layout is asked again. Each further one is twice as long.
@@ -26,8 +28,8 @@ const MAX_NAMED = 10
 type Outcome = 'sent' | 'stopped' | 'failed' | { readonly epoch: number }
 
 export class PlacedCall {
-  // Invariants: an item is sent to an instance again only if its handler has not run, or the instance has lost its data
-  // since. The first `#metCount` of `#replicas` have a quorum.
+  // Invariants: an item is sent to an instance again only if its handler has not run, or the instance has had to copy
+  // the item's key since. The first `#metCount` of `#replicas` have a quorum.
   readonly #link: RingLink
   readonly #request: PlacedRequest
   readonly #startedAtMs: number
@@ -41,6 +43,7 @@ export class PlacedCall {
   #refusalCount = 0
   #isRecovering = false
   #hasSent = false
+  #disarmRetry: Disarm | undefined
   #settle: { resolve(responses: PlacedResponse[]): void; reject(error: unknown): void } | undefined
 
   constructor(link: RingLink, request: PlacedRequest) {
@@ -57,11 +60,18 @@ export class PlacedCall {
       this.#settle = { resolve, reject }
       stopListening = whenAborted(signal, () => this.#fail(signal.reason))
       this.#advance()
-    }).finally(() => stopListening?.())
+    }).finally(() => {
+      stopListening?.()
+      this.#disarmRetry?.()
+    })
   }
 
   get #leftMs(): number {
     return this.#startedAtMs + this.#request.timeoutMs - this.#link.host.system.now()
+  }
+
+  get #hasStopped(): boolean {
+    return [...this.#outcomes.values()].some((outcomes) => [...outcomes.values()].includes('stopped'))
   }
 
   /** Follows the member's layout, sends what is unsent, and settles the call if it is decided. */
@@ -72,7 +82,9 @@ export class PlacedCall {
     // Nothing is sent while too few replicas are running, so that the caller can safely try elsewhere.
     const isPossible = placement !== undefined && this.#replicas.every((each, item) => this.#mayMeet(each, item))
     if (placement && (isPossible || this.#hasSent) && this.#leftMs >= 0) this.#sendUnsent(placement)
-    if (this.#settle && !this.#succeeds() && (!isPossible || this.#leftMs < 0)) void this.#recover()
+    if (!this.#settle || this.#succeeds()) return
+    if (!isPossible || this.#leftMs < 0) void this.#recover()
+    else if (this.#hasStopped) this.#retrySoon()
   }
 
   #follow(placement: Placement): void {
@@ -85,10 +97,31 @@ export class PlacedCall {
       ? [{ current: only, future: only, outgoing: undefined }]
       : (tokens?.map((token) => placement.replicasOf(token)) ?? placement.groups)
     for (const [id, outcomes] of this.#outcomes)
-      for (const [item, outcome] of outcomes) {
-        const isLost = (epoch: number): boolean => isOtherLineage || epoch < (placement.seats.get(id)?.since ?? 0)
-        if (typeof outcome === 'object' ? isLost(outcome.epoch) : outcome === 'stopped') outcomes.delete(item) // mutant: since-refill
-      }
+      for (const [item, outcome] of outcomes)
+        if (typeof outcome === 'object' && (isOtherLineage || !this.#stillCounts(id, item, outcome.epoch)))
+          outcomes.delete(item)
+    this.#forgetStopped()
+  }
+
+  /** Whether a response from an earlier epoch counts in the member's layout. */
+  #stillCounts(id: string, item: number, epoch: number): boolean {
+    const { tokens, instance, isRead } = this.#request
+    // A call to one instance is about no keys.
+    return instance !== undefined || this.#link.placement!.hasHeldSince(id, epoch, tokens?.[item], isRead)
+  }
+
+  #forgetStopped(): void {
+    for (const outcomes of this.#outcomes.values())
+      for (const [item, outcome] of outcomes) if (outcome === 'stopped') outcomes.delete(item)
+  }
+
+  /** The call may be waiting for a replica that has crashed, while another is already back. */
+  #retrySoon(): void {
+    this.#disarmRetry ??= this.#link.host.system.arm(RETRY_MS, () => {
+      this.#disarmRetry = undefined
+      this.#forgetStopped()
+      this.#advance()
+    })
   }
 
   #outcomeOf(id: string, item: number): Outcome | undefined {
@@ -139,6 +172,8 @@ export class PlacedCall {
     for (const [item, { current, future, outgoing }] of this.#replicas.entries())
       for (const id of isRead || future === current ? current : new Set([...current, ...future])) {
         if (this.#outcomeOf(id, item) !== undefined) continue
+        // Its response could arrive after it has refilled, and would then count.
+        if (isRead && placement.seats.get(id)?.isLacking) continue
         if (!unsent.has(id)) unsent.set(id, { items: tokens ? [] : [0], isOutgoing: false })
         const part = unsent.get(id)!
         if (tokens) part.items.push(item)
@@ -168,10 +203,11 @@ export class PlacedCall {
       const { epoch } = placement.layout
       this.#responses.set(id, answer)
       this.#errors.delete(id)
-      this.#note(id, items, isValid && epoch >= (link.placement!.seats.get(id)?.since ?? 0) ? { epoch } : undefined)
+      this.#note(id, items, { epoch })
       // Without a change of the layout, a response can only complete the call.
-      if (link.placement === this.#placement && this.#outcomeOf(id, items[0]!))
-        return void (this.#settle && this.#succeeds())
+      if (link.placement === placement) return void (this.#settle && this.#succeeds())
+      const outdated = items.filter((item) => !isValid || !this.#stillCounts(id, item, epoch))
+      this.#note(id, outdated, undefined)
     } catch (error) {
       if (isMistake(error) || codeOf(error) === 'CLOSED') return this.#fail(error)
       this.#errors.set(id, error)
@@ -206,14 +242,12 @@ export class PlacedCall {
     this.#isRecovering = true
     const before = this.#placement
     await link.refresh()
-    const isStopped = [...this.#outcomes.values()].some((outcomes) => [...outcomes.values()].includes('stopped'))
     const graceMs = Math.min(this.#startedAtMs + GRACE_MS - link.host.system.now(), this.#leftMs)
-    const mayWait = (isStopped || !this.#hasSent) && graceMs > RETRY_MS
+    const mayWait = (this.#hasStopped || !this.#hasSent) && graceMs > RETRY_MS
     if (link.placement === before && mayWait) await link.pause(RETRY_MS, this.#request.signal)
     this.#isRecovering = false
     if (this.#leftMs < 0 || (link.placement === before && !mayWait)) return this.#fail(this.#failure())
-    for (const outcomes of this.#outcomes.values())
-      for (const [item, outcome] of outcomes) if (outcome === 'stopped') outcomes.delete(item)
+    this.#forgetStopped()
     this.#advance()
   }
 

@@ -6,7 +6,7 @@ import { RingDesc } from '../instances/ring-desc.ts'
 import { type KeyRange, RING_SIZE } from '../lookup/key-ranges.ts'
 import { KeyRanges } from '../lookup/range-set.ts'
 import { RingView } from '../lookup/ring-view.ts'
-import { type Layout, type Seat, seatsOf, versionText } from './layout.ts'
+import { beforeStep, type Layout, type Seat, seatsOf, versionText } from './layout.ts'
 
 /** The ids of a key's replicas. Without a move that changes them, both lists are the same array. */
 export interface Replicas {
@@ -36,6 +36,7 @@ export class Placement {
   readonly #current: RingView
   readonly #future: RingView
   #groups: readonly Group[] | undefined
+  #previous: Layout | undefined
 
   static of(layout: Layout): Placement {
     if (!Placement.#known.has(layout)) Placement.#known.set(layout, new Placement(layout))
@@ -87,9 +88,29 @@ export class Placement {
     return rangesOfGroups(this.groups.filter(({ current, future }) => current.includes(id) || future.includes(id)))
   }
 
-  /** Returns how many of a key's current replicas together have every acknowledged write, whichever they are. */
-  blockingCount({ current }: Replicas): number {
-    return current.length - Math.min(this.quorum, current.length) + 1
+  /**
+   * Whether an instance has had a key, or without a token each of its present keys, in every layout since an epoch.
+   * Only then does its response from that epoch say what it has now. A future replica has a key only for writes.
+   */
+  hasHeldSince(id: string, epoch: number, token: number | undefined, isRead: boolean): boolean {
+    if (epoch >= this.layout.epoch) return true
+    if (epoch < (this.seats.get(id)?.since ?? 0)) return false // mutant: since-refill
+    const isHeld = ({ current, future }: Replicas): boolean => current.includes(id) || (!isRead && future.includes(id))
+    const heldIn = ({ groups }: Placement): KeyRanges => rangesOfGroups(groups.filter(isHeld))
+    for (let placement: Placement = this; placement.layout.epoch > epoch; ) {
+      placement.#previous ??= beforeStep(placement.layout)
+      if (placement.#previous === undefined) return false
+      placement = Placement.of(placement.#previous)
+      const hasAll =
+        token === undefined ? heldIn(this).without(heldIn(placement)).isEmpty : isHeld(placement.replicasOf(token))
+      if (!hasAll) return false // mutant: held-throughout
+    }
+    return true
+  }
+
+  /** Returns how many of a key's replicas together have every acknowledged write, whichever they are. */
+  blockingCount(replicas: readonly string[]): number {
+    return replicas.length - Math.min(this.quorum, replicas.length) + 1
   }
 }
 

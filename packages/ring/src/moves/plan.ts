@@ -35,11 +35,25 @@ export function copiesOf(placement: Placement, absent: readonly string[] = []): 
       const peers = group.current.filter((each) => each !== target)
       const ownCount = Number(peers.length < group.current.length && hasData(target))
       // mutant: all-survivors
-      const neededCount = Math.min(placement.blockingCount(group) - ownCount, peers.length)
+      const neededCount = Math.min(placement.blockingCount(group.current) - ownCount, peers.length)
       const preferred = group.outgoing !== undefined && hasData(group.outgoing) ? group.outgoing : undefined
       return { group, target, preferred, others: peers.filter(hasData), neededCount }
     }),
   )
+}
+
+/**
+ * Returns the instances for lack of which the move must not end without the absent ones. Those would have to refill,
+ * and so each of their keys must keep enough other replicas to copy from.
+ */
+export function missingTargets(placement: Placement, absent: readonly string[]): string[] {
+  const isLacking = (id: string): boolean => absent.includes(id) || placement.seats.get(id)!.isLacking
+  return placement.groups.flatMap(({ current, future }) => {
+    if (future.length === 0) return current
+    const lacking = future.filter(isLacking)
+    const canRefill = future.length - lacking.length >= placement.blockingCount(future) // mutant: absent-refills
+    return canRefill || !future.some((id) => absent.includes(id)) ? [] : lacking
+  })
 }
 
 /** Returns the instances for lack of which a copy could miss acknowledged writes. */

@@ -7,7 +7,10 @@ import { makeOperation, type Operation, operations } from '../lookup/operations.
 import type { ReplicationSet } from '../lookup/replicas.ts'
 import type { RingKey, RingView } from '../lookup/ring-view.ts'
 
-const { JOINING, PENDING, LEAVING } = InstanceState
+const { ACTIVE, JOINING, PENDING, LEAVING } = InstanceState
+
+/** Like `read`, without substitutes. */
+const READS_OWN = makeOperation([ACTIVE, PENDING, LEAVING])
 
 /** Looks past joining instances, so that each is found for the keys that it gets if it becomes ACTIVE first. */
 const JOINS = makeOperation([JOINING, PENDING], (state) => state === JOINING || state === PENDING)
@@ -23,13 +26,15 @@ const leavesForGood = ({ stateNumber, versions }: InstanceView): boolean =>
 
 /**
  * Returns a key's replicas, with a quorum that includes a majority of its own. dskit adds a substitute for each replica
- * that restarts, and two of them could form a quorum that shares no instance with an earlier or a later one.
+ * that restarts, and two of them could form a quorum that shares no instance with an earlier or a later one. A
+ * read needs no substitute then, and so does not fail with it.
  */
 export function replicasOf(view: RingView, key: RingKey, operation: Operation): ReplicationSet {
-  const replicas = view.get(key, operation)
-  if (operation === operations['write-no-extend'] || view.roster.isAllActive) return replicas
+  if (operation === operations['write-no-extend'] || view.roster.isAllActive) return view.get(key, operation)
   const own = view.candidates(key, operations.reporting)
-  if (own.some(leavesForGood) || replicas.instances.every((instance) => own.includes(instance))) return replicas
+  if (own.some(leavesForGood)) return view.get(key, operation)
+  const replicas = view.get(key, operation === operations.read ? READS_OWN : operation)
+  if (replicas.instances.every((instance) => own.includes(instance))) return replicas
   const healthy = view.get(key, operations.reporting)
   const needed = healthy.instances.length - healthy.maxErrors
   const spare = own.filter((instance) => instance.serves(operation)).length - needed
