@@ -5,6 +5,7 @@ import { pick } from '../harness/pick.ts'
 export const REPLICATION_FACTOR = 3
 export const QUORUM = 2
 export const ZONES = ['a', 'b', 'c']
+export const DEFAULT_STEPS = 3
 
 export interface Mode {
   readonly handover?: boolean | undefined

@@ -4,10 +4,8 @@ import { wholeNumber } from '../command-line/values.ts'
 import { commitUsage, importAt } from '../harness/at-commit.ts'
 import { commandOptions, runSeeds } from '../harness/run-seeds.ts'
 import { lineText } from '../harness/trace.ts'
-import { drawCase } from './case.ts'
+import { DEFAULT_STEPS, drawCase } from './case.ts'
 import * as checkout from './trial.ts'
-
-const DEFAULT_STEPS = 3
 
 const usage = `  --seed S      instead: one run, with its case and its trace
   --verbose     adds every call, every hook and the members' logs to the trace

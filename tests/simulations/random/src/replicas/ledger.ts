@@ -1,4 +1,5 @@
 /** The record, outside the product, of every write and of what a read may lack. */
+import type { KeyRanges } from '@hearsay/ring'
 import type { World } from '@hearsay/simulator'
 import { Journal } from '../harness/journal.ts'
 import { timeText } from '../harness/trace.ts'
@@ -78,7 +79,11 @@ export class Ledger extends Journal<Invariant> {
   readonly #absence: Period
   readonly #givenUp = new Set<Volume>()
   readonly #violationCounts = new Map<string, number>()
+  /** The calls of the hook `read`. */
+  readonly #copies: { readonly ranges: KeyRanges; readonly atMs: number }[] = []
+  readonly #repeats: { readonly what: string; readonly key: string; readonly firstAtMs: number }[] = []
   #eraCount = 0
+  #eraBeganAtMs = 0
 
   constructor(world: World) {
     super(world)
@@ -94,7 +99,14 @@ export class Ledger extends Journal<Invariant> {
   }
 
   beginEra(): void {
-    this.era ??= ++this.#eraCount
+    if (this.era !== undefined) return
+    this.era = ++this.#eraCount
+    this.#eraBeganAtMs = this.now
+  }
+
+  /** Whether a key may have had other replicas at some time since then. */
+  hasMovedSince(atMs: number): boolean {
+    return this.era === undefined || this.#eraBeganAtMs >= atMs
   }
 
   endEra(): void {
@@ -169,6 +181,24 @@ export class Ledger extends Journal<Invariant> {
       if (!isRestorable) write.isComplete = false
       if (!isRestorable && left < QUORUM) write.excuse = 'weakened'
     }
+  }
+
+  copying(ranges: KeyRanges): void {
+    this.#copies.push({ ranges, atMs: this.now })
+  }
+
+  /** Records that a process runs a request again. It may do so before the copy that justifies it has begun. */
+  repeated(what: string, key: string, firstAtMs: number): void {
+    this.trace(what, true)
+    this.#repeats.push({ what, key, firstAtMs })
+  }
+
+  /** A request may run again only if its key has been copied since. Call it while no move is running. */
+  checkRepeats(): void {
+    for (const { what, key, firstAtMs } of this.#repeats.splice(0))
+      if (this.#copies.some(({ ranges, atMs }) => atMs >= firstAtMs && ranges.includes(key)))
+        this.count('requests repeated after a copy')
+      else this.violate('at-most-once', what)
   }
 
   /** The writes that a read must have if it begins now. */

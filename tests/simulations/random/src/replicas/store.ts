@@ -25,7 +25,8 @@ export class Store {
   readonly #scene: Scene
   readonly #process: HostProcess
   readonly #volume: Volume
-  readonly #handled = new Set<string>()
+  /** When each request has last run. */
+  readonly #handled = new Map<string, number>()
 
   constructor(scene: Scene, process: HostProcess, volume: Volume) {
     this.#scene = scene
@@ -36,7 +37,7 @@ export class Store {
   serve(member: Member): void {
     const [scene, volume] = [this.#scene, this.#volume]
     member.rpc(put).handle(async (items) => {
-      for (const { id } of items) this.#runOnce(`write ${id}`)
+      for (const { key, id } of items) this.#runOnce(`write ${id}`, key)
       await this.#work(scene.case.maxHandlerMs)
       for (const { key, id } of items) {
         volume.add(key, id)
@@ -44,7 +45,7 @@ export class Store {
       }
     })
     member.rpc(get).handle(async ({ readId, key }) => {
-      this.#runOnce(`read ${readId}`)
+      this.#runOnce(`read ${readId}`, key)
       await this.#work(scene.case.maxHandlerMs)
       const sets = key === undefined ? [...volume.data.values()] : [volume.data.get(key) ?? []]
       const ids = this.isLoading ? [] : sets.flatMap((set) => [...set])
@@ -65,6 +66,7 @@ export class Store {
   async *#read(ranges: KeyRanges): AsyncGenerator<Item> {
     const { data } = this.#volume
     const { maxHookMs } = this.#scene.case
+    this.#scene.ledger.copying(ranges)
     this.#onHook('read', () => this.#keysIn(ranges))
     // Like a cursor of a database, it does not see what is stored after it has begun.
     const found = this.#keysIn(ranges).map((key) => [...data.get(key)!].map((id) => ({ key, id })))
@@ -103,10 +105,15 @@ export class Store {
     this.#scene.onHook(hook)
   }
 
-  #runOnce(request: string): void {
-    const what = (): string => `one process on ${this.#volume.name} runs ${request} twice`
-    this.#scene.ledger.require(!this.#handled.has(request), 'at-most-once', what)
-    this.#handled.add(request)
+  #runOnce(request: string, key: string | undefined): void {
+    const { ledger, case: each } = this.#scene
+    const firstAtMs = this.#handled.get(request)
+    this.#handled.set(request, ledger.now)
+    if (firstAtMs === undefined) return
+    const what = `one process on ${this.#volume.name} runs ${request} twice`
+    if (key !== undefined) ledger.repeated(what, key, firstAtMs)
+    // A read of all keys is repeated on an instance that has gained some.
+    else if (!each.hasHandover || !ledger.hasMovedSince(firstAtMs)) ledger.violate('at-most-once', what)
   }
 
   /** Takes no time in half of the cases. It never ends if the process crashes. */

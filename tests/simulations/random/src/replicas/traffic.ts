@@ -75,10 +75,12 @@ export class Traffic {
   }
 
   async readAll(caller: Machine): Promise<void> {
-    const { ledger } = this.#scene
-    const due = ledger.due()
+    const { ledger, case: each } = this.#scene
     const readId = this.#readCount++
     await this.#call(caller, `read ${readId} of all`, async (ring, title) => {
+      // Without `handover`, nothing tells a caller about an instance whose entry has not reached it yet.
+      const unknown = each.hasHandover ? [] : this.#deployment.instances.filter(({ id }) => !ring.view().instance(id))
+      const due = ledger.due().filter(({ key, id }) => !unknown.some(({ volume }) => volume.has(key, id)))
       const view = ring.instances().map(({ id, state }) => (state === 'ACTIVE' ? id : `${id}:${state}`))
       const responses = await ring.rpc(get).all({ readId }, options)
       ledger.checkRead('all-read', `${title} in a view of [${view.join(' ')}],`, due, responses)

@@ -45,6 +45,7 @@ async function run(stage: Stage, stepCount: number): Promise<void> {
   traffic.stop()
   if (!isSound()) return
   await Promise.all(KEYS.map((key) => traffic.read(scene.pick(deployment.callers), key)))
+  ledger.checkRepeats()
 }
 
 async function runStep(stage: Stage): Promise<void> {
@@ -60,6 +61,7 @@ async function runStep(stage: Stage): Promise<void> {
   await (hasFault ? withFault(scene, deployment, () => step.run(stage)) : step.run(stage))
   await operator.replenish()
   await (each.hasHandover ? checkPlacement(scene, deployment) : operator.awaitViews())
+  ledger.checkRepeats()
   ledger.beginEra()
   await traffic.readAll(scene.pick(deployment.callers))
 }
