@@ -3,7 +3,6 @@
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { IncarnationFile } from '@hearsay/persistence/internal'
 import { memoryNetwork } from '@hearsay/transport'
 import { afterEach, describe, expect, it } from 'vitest'
 import type { NodeError } from '../src/errors.ts'
@@ -136,56 +135,26 @@ describe('an unusable dataDir', () => {
   })
 })
 
-it('a reader of the incarnation file always finds a complete number', async () => {
-  const dataDir = await directory()
-  const file = new IncarnationFile(dataDir, undefined)
-  expect(await file.load()).toBeUndefined()
-  await file.save(1)
-  const reader = new IncarnationFile(dataDir, undefined)
-  let writing = true
-  const writes = (async () => {
-    for (let number = 2; number <= 60; number++) await file.save(number)
-    writing = false
-  })()
-  let last = 0
-  while (writing) {
-    const read = await reader.load()
-    expect(read).toBeGreaterThanOrEqual(last)
-    last = read!
-  }
-  await writes
-  expect(await reader.load()).toBe(60)
-})
+describe('the dataDir lock', () => {
+  const options = (dataDir: string) => ({ name: 'a', transport: memoryNetwork(), dataDir })
 
-it('a dataDir moves to another label only while labels are ignored', async () => {
-  const dataDir = await directory()
-  const under = (label: string) => ({ name: 'a', transport: memoryNetwork(), dataDir, label })
-  await (await start(under('staging'))).close()
-  const error = await failure(under('prod'))
-  expect(error).toMatchObject({ name: 'NodeError', code: 'DATA_DIR_FOREIGN' })
-  expect(error.message).toContain('the label "staging", but this member has the label "prod"')
-  await (await start({ ...under('prod'), labelMode: 'ignore' })).close()
-  await (await start(under('prod'))).close()
-})
-
-it('a dataDir follows a rotation of keys and the end of encryption, and refuses unrelated keys', async () => {
-  const dataDir = await directory()
-  const [first, second, other] = [1, 2, 3].map((byte) => new Uint8Array(32).fill(byte)) as Uint8Array[]
-  const under = (...encryptionKeys: Uint8Array[]) => ({
-    name: 'a',
-    transport: memoryNetwork(),
-    dataDir,
-    encryptionKeys,
+  it('rejects a second node, naming the first, until the first is closed', async () => {
+    const dataDir = await directory()
+    const first = await start({ ...options(dataDir), name: 'first' })
+    const error = await failure(options(dataDir))
+    expect(error).toMatchObject({ name: 'NodeError', code: 'DATA_DIR_IN_USE' })
+    expect(error.message).toContain(`dataDir ${dataDir} is used by node "first", process ${process.pid} on `)
+    expect(error.message).toContain('give each member its own directory')
+    expect(first.members()).toHaveLength(1)
+    await first.close()
+    expect((await readdir(dataDir)).sort()).toEqual(['hearsay-cluster.json', 'incarnation.json'])
+    await start(options(dataDir))
   })
-  await (await start(under())).close()
-  const node = await start(under(first!))
-  node.keyring.replace([second!])
-  await node.close()
-  for (const keys of [[other!], [first!], []])
-    expect(await failure(under(...keys))).toMatchObject({ code: 'DATA_DIR_FOREIGN' })
-  expect(await failure({ ...under(other!), gossipVerifyIncoming: false })).toMatchObject({ code: 'DATA_DIR_FOREIGN' })
-  await (await start(under(second!))).close()
-  await (await start({ ...under(second!), gossipVerifyIncoming: false })).close()
-  await (await start({ ...under(second!), gossipVerifyIncoming: false, gossipVerifyOutgoing: false })).close()
-  await (await start(under())).close()
+
+  it('is released when startup fails', async () => {
+    const dataDir = await directory()
+    const nowhere = { requireJoin: true, join: ['10.9.9.9:1'], joinTimeoutMs: 50 }
+    expect((await failure({ ...options(dataDir), ...nowhere })).code).toBe('JOIN_FAILED')
+    expect(await readdir(dataDir)).not.toContain('in-use.json')
+  })
 })

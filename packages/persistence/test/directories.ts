@@ -1,7 +1,7 @@
 /** A member on a real directory, whose periodic saves happen on request. */
 import { mkdtemp, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { KvStore, register } from '@hearsay/kv'
 import { onTestFinished } from 'vitest'
 import { DataDir, type DataDirOptions, type Disk } from '../src/index.ts'
@@ -16,6 +16,9 @@ export async function newPath(): Promise<string> {
   onTestFinished(() => rm(root, { recursive: true, force: true }))
   return join(root, 'data')
 }
+
+/** Returns an empty directory that is removed after the test. */
+export const newDirectory = async (): Promise<string> => dirname(await newPath())
 
 export const modeOf = async (...path: string[]): Promise<number> => (await stat(join(...path))).mode & 0o777
 export const failure = (code: string) => (): Promise<never> => Promise.reject(Object.assign(new Error(code), { code }))

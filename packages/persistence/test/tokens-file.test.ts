@@ -3,8 +3,8 @@
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { TokensFile } from '@hearsay/persistence/internal'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { TokensFile } from '../src/data-files.ts'
 
 let directory: string
 let warnings: object[]
