@@ -211,6 +211,18 @@ describe('changed TLS files', () => {
     expect([0, 999, 1000, 5000].map(reloadsAt)).toEqual([0, 0, 1, 1])
   })
 
+  it('are found by their relative paths after the working directory has changed', () => {
+    const before = process.cwd()
+    files(first)
+    process.chdir(folder)
+    open.push(() => process.chdir(before))
+    const identity = new TlsIdentity({ certPath: 'cert.pem', keyPath: 'key.pem', caPath: 'ca.pem' }, () => {})
+    process.chdir(before)
+    files(second, `${ca.cert}\n`)
+    identity.current()
+    expect([identity.reloads, identity.reloadErrors]).toEqual([1, 0])
+  })
+
   it('also update the trusted CAs', async () => {
     const [a, b] = [await start(files(first)), await start({ ...second, ca: ca.cert })]
     const dial = () => a.transport.dial(b.bound, { timeoutMs: 10_000 })

@@ -1,6 +1,7 @@
 /** TLS options, named after dskit's `tls-*` flags. This module validates them and loads certificates and keys. */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { statSync } from 'node:fs'
+import { resolve } from 'node:path'
 import type { SecureContext, SecureContextOptions } from 'node:tls'
 import {
   type Checks,
@@ -329,4 +330,13 @@ function cipherList(goNames: readonly string[] = []): string | undefined {
   if (goNames.length === 0) return undefined
   const names = goNames.map((name) => openSslNames.get(name) ?? name)
   return [...new Set([...tls13, ...names])].join(':')
+}
+
+/** Resolves the paths of the files, so that a reload finds them after the working directory has changed. */
+export function withAbsolutePaths(options: TlsOptions): TlsOptions {
+  const resolved = (['certPath', 'keyPath', 'caPath'] as const).flatMap((name) => {
+    const path = options[name]
+    return typeof path === 'string' && path !== '' ? [[name, resolve(path)]] : []
+  })
+  return { ...options, ...Object.fromEntries(resolved) }
 }

@@ -18,6 +18,7 @@ import {
   type TlsOptions,
   type TlsProblem,
   verifiesClients,
+  withAbsolutePaths,
 } from './tls-options.ts'
 
 /** Minimum pause before a failed reload is repeated. Valid files fail too, such as without a free file descriptor. */
@@ -39,10 +40,10 @@ export class TlsIdentity {
 
   /** Reads the files. Throws {@link TransportError} `TLS_INVALID` with all problems. */
   constructor(options: TlsOptions, onBrokenReload: (detail: string) => void) {
-    this.#options = options
+    this.#options = withAbsolutePaths(options)
     this.#onBrokenReload = onBrokenReload
     // Take the fingerprint before reading, so that a file that changes in between is reloaded.
-    this.#stamp = fileStamp(options)
+    this.#stamp = fileStamp(this.#options)
     const { loaded, problems } = loadTls(options)
     if (loaded === undefined) throw new TransportError('TLS_INVALID', `TLS cannot be used: ${list(problems, options)}.`)
     this.#loaded = loaded
