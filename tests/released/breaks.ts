@@ -32,4 +32,5 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'changes-state-their-keys' },
   { changeset: 'invalid-seeds-fail-the-start' },
   { changeset: 'unset-variables-fail-the-start' },
+  { changeset: 'directories-follow-their-member' },
 ]

@@ -56,18 +56,7 @@ export class ClusterNode extends NodeWithParts implements HearsayNode {
     this.#routing = routing
 
     const store = createStore(settings, memberlist.bootId)
-    if (path !== undefined)
-      new DataDir({
-        path,
-        name,
-        ...pick(settings, 'label', 'labelMode'),
-        // A member that sends plaintext despite its keys is turning encryption on or off.
-        keyFingerprints: () => (settings.gossipVerifyOutgoing === false ? undefined : this.keyring.fingerprints()),
-        store,
-        snapshotIntervalMs,
-        logger,
-        system,
-      })
+    if (path !== undefined) new DataDir({ path, name, store, snapshotIntervalMs, logger, system })
     const messaging = new Messaging(memberlist, {
       node: {
         payloadError: (payload, isOnConnection) => payloadError(settings, payload, isOnConnection),

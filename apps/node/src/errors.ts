@@ -31,8 +31,9 @@ export type NodeErrorCode =
    */
   | 'DATA_DIR_IN_USE'
   /**
-   * `dataDir` belongs to a cluster with another `label` or other keys, or its record is corrupt. Fix: correct those,
-   * or use an empty directory. If the data belongs in this cluster, delete `hearsay-cluster.json` from the directory.
+   * `dataDir` has data of a cluster with another `label`, other keys or none, or its record is corrupt. Fix: correct
+   * those, or use an empty directory. If the data belongs in this cluster, delete `hearsay-cluster.json` from the
+   * directory.
    */
   | 'DATA_DIR_FOREIGN'
   /** The call was aborted; `cause` is the signal's reason. Fix: no action is needed. */

@@ -1,8 +1,10 @@
-/** The file that records which cluster a data directory belongs to, as `{"label":…,"keys":[…]}`. */
+/** The file that records which cluster a data directory belongs to. */
 import { join } from 'node:path'
 import { decodeText } from '@hearsay/runtime/internal/files'
 import { replaceFile } from './atomic-files.ts'
+import type { Claim, ClusterRecord } from './cluster-record.ts'
 import type { Disk } from './host.ts'
+import { holdsData } from './own-files.ts'
 import { readWithin, TooLargeError } from './read-files.ts'
 
 /** Maximum size of the file that records the cluster of a `dataDir`. Valid files are much smaller. */
@@ -13,78 +15,79 @@ export class ForeignDirectoryError extends Error {
   readonly code = 'DATA_DIR_FOREIGN'
 }
 
-/** `keys` holds the fingerprints of the encryption keys. */
-interface Cluster {
-  readonly label: string
-  readonly keys: readonly string[]
-}
+type Recorded = ClusterRecord | 'missing' | 'corrupt'
 
-type Recorded = Cluster | 'missing' | 'corrupt'
-
-/** Returns the fingerprints of the member's keys, or `undefined` if they do not identify its cluster. */
-export type KeyFingerprints = () => readonly string[] | undefined
-
-/** A rotation keeps a key in each step. A record without keys is from before the cluster had any. */
-const sharesKey = (recorded: readonly string[], keys: readonly string[] | undefined): boolean =>
-  keys === undefined || recorded.length === 0 || recorded.some((key) => keys.includes(key))
+const textOf = ({ label, keys, memberLabel }: ClusterRecord): string =>
+  `${JSON.stringify({ label, ...(keys.length > 0 && { keys }), memberLabel })}\n`
 
 export class ClusterFile {
   readonly path: string
   readonly #directory: string
-  readonly #label: string
-  readonly #keys: KeyFingerprints
+  readonly #claim: () => Claim
   readonly #disk: Disk
-  /** The keys in the record that this process has last read or written. */
-  #recordedKeys: readonly string[] = []
+  /** The record that this process has last accepted or written. */
+  #own: ClusterRecord | undefined
+  #hasAdmittedMember = false
 
-  constructor(directory: string, label: string, keys: KeyFingerprints, disk: Disk) {
+  /** `claim` is called for each check, because the keys can change. */
+  constructor(directory: string, claim: () => Claim, disk: Disk) {
     this.path = join(directory, 'hearsay-cluster.json')
     this.#directory = directory
-    this.#label = label
-    this.#keys = keys
+    this.#claim = claim
     this.#disk = disk
   }
 
-  /**
-   * Rejects with {@link ForeignDirectoryError} unless the member may use the directory. Resolves with whether its
-   * cluster is recorded already. Changes nothing.
-   */
-  async admit(isLabelChanging: boolean): Promise<boolean> {
-    const recorded = await this.#read()
-    if (recorded === 'missing' || (recorded === 'corrupt' && isLabelChanging)) return false
-    if (recorded === 'corrupt') throw this.#foreign('has a corrupt record of its cluster')
-    if (recorded.label !== this.#label && !isLabelChanging)
-      throw this.#foreign(
-        `belongs to the cluster with ${describe(recorded.label)}, but this member has ${describe(this.#label)}`,
-      )
-    if (!sharesKey(recorded.keys, this.#keys()))
-      throw this.#foreign('belongs to a cluster whose encryption keys this member does not have')
-    this.#recordedKeys = recorded.keys
-    return recorded.label === this.#label && this.#hasCurrentKeys(recorded)
+  /** Rejects with {@link ForeignDirectoryError} unless the member may use the directory. Changes nothing. */
+  async admit(): Promise<void> {
+    await this.#admitted(this.#claim())
+  }
+
+  /** Like {@link admit}, and then records the member's cluster. Requires the lock. */
+  async adopt(): Promise<void> {
+    const claim = this.#claim()
+    await this.#update(claim, await this.#admitted(claim))
+    this.#hasAdmittedMember = claim.isOfMember
+  }
+
+  /** Whether the store has been replicated since {@link adopt}, so that its member has not been checked. */
+  get hasNewMember(): boolean {
+    return !this.#hasAdmittedMember && this.#claim().isOfMember
   }
 
   /** Writes the record again if it is gone or corrupt, or the keys have changed. Leaves a foreign one unchanged. */
   async repair(): Promise<'intact' | 'repaired' | 'foreign'> {
+    const claim = this.#claim()
     const recorded = await this.#read()
     if (typeof recorded !== 'object') {
-      await this.save()
+      await this.#save(claim.record(this.#own))
       return 'repaired'
     }
-    const ownKeys = this.#keys()?.concat(this.#recordedKeys)
-    if (recorded.label !== this.#label || !sharesKey(recorded.keys, ownKeys)) return 'foreign'
-    if (!this.#hasCurrentKeys(recorded)) await this.save()
+    const isOwn = this.#own !== undefined && textOf(recorded) === textOf(this.#own)
+    if (!isOwn && claim.objection(recorded, false)) return 'foreign'
+    await this.#update(claim, recorded)
     return 'intact'
   }
 
-  async save(): Promise<void> {
-    const keys = this.#keys() ?? []
-    const record = { label: this.#label, ...(keys.length > 0 && { keys }) }
-    await replaceFile(this.#disk, this.path, `${JSON.stringify(record)}\n`)
-    this.#recordedKeys = keys
+  /** Resolves with the record, or `undefined` if the directory belongs to no cluster. */
+  async #admitted({ isLabelChanging, objection }: Claim): Promise<ClusterRecord | undefined> {
+    const recorded = await this.#read()
+    if (recorded === 'missing' || (recorded === 'corrupt' && isLabelChanging)) return undefined
+    const problem =
+      recorded === 'corrupt' ? 'has a corrupt record of its cluster' : objection(recorded, isLabelChanging)
+    if (problem === undefined) return recorded as ClusterRecord
+    if (await holdsData(this.#disk, this.#directory)) throw this.#foreign(problem)
+    return undefined
   }
 
-  #hasCurrentKeys({ keys }: Cluster): boolean {
-    return keys.join() === (this.#keys() ?? []).join()
+  async #update(claim: Claim, recorded: ClusterRecord | undefined): Promise<void> {
+    const record = claim.record(recorded)
+    if (recorded && textOf(recorded) === textOf(record)) this.#own = record
+    else await this.#save(record)
+  }
+
+  async #save(record: ClusterRecord): Promise<void> {
+    await replaceFile(this.#disk, this.path, textOf(record))
+    this.#own = record
   }
 
   #foreign(problem: string): ForeignDirectoryError {
@@ -97,8 +100,10 @@ export class ClusterFile {
     try {
       const content = await readWithin(this.#disk, this.path, MAX_CLUSTER_FILE_BYTES)
       if (!content) return 'missing'
-      const { label, keys = [] } = JSON.parse(decodeText(content)) as { label?: unknown; keys?: unknown }
-      return typeof label === 'string' && Array.isArray(keys) ? { label, keys: keys.map(String) } : 'corrupt'
+      const { label, keys = [], memberLabel } = JSON.parse(decodeText(content)) as Record<string, unknown>
+      if (typeof label !== 'string' || !Array.isArray(keys)) return 'corrupt'
+      if (memberLabel !== undefined && typeof memberLabel !== 'string') return 'corrupt'
+      return { label, keys: keys.map(String), memberLabel }
     } catch (error) {
       // A TypeError means that the content is not text, or that the JSON is `null`.
       if (error instanceof SyntaxError || error instanceof TypeError || error instanceof TooLargeError) return 'corrupt'
@@ -108,5 +113,3 @@ export class ClusterFile {
     }
   }
 }
-
-const describe = (label: string): string => (label === '' ? 'no label' : `the label ${JSON.stringify(label)}`)

@@ -1,6 +1,6 @@
 /** The directory in which a member keeps its store, its tokens and its incarnation. */
 import { createHash } from 'node:crypto'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import type { KvStore } from '@hearsay/kv'
 import type { IncarnationStore, MemberProblem } from '@hearsay/membership'
 import type { TokenStore } from '@hearsay/ring'
@@ -20,7 +20,8 @@ import {
   oneOf,
   required,
 } from '@hearsay/runtime/internal'
-import { ClusterFile } from './cluster-file.ts'
+import { ClusterFile, ForeignDirectoryError } from './cluster-file.ts'
+import { memberClaim, optionsClaim } from './cluster-record.ts'
 import { IncarnationFile, makeTokensPrivate, StoreFile, TokensFile } from './data-files.ts'
 import type { Disk, PersistenceSystem, Processes } from './host.ts'
 import type { KeptFile } from './kept-file.ts'
@@ -33,20 +34,23 @@ import { unusableError } from './unusable.ts'
 
 /** Options of {@link DataDir}. */
 export interface DataDirOptions {
-  /** The directory. It is created if it does not exist. */
+  /** The directory. It is created if it does not exist. A relative path is resolved at once. */
   readonly path: string
   /** The member's name, which is reported to another process that finds the directory locked. */
   readonly name: string
-  /** The `label` of the member's `Memberlist`. The directory records it, and refuses another one. Default: none. */
+  /**
+   * The cluster's label, for a store that is not passed to `replicate`. The directory records it, and refuses another
+   * one. Default: none. A replicated store always has the label, label mode and keys of its `Memberlist`.
+   */
   readonly label?: string | undefined
   /**
-   * The `labelMode` of the member's `Memberlist`. With `ignore`, the directory adopts a new label. Default `strict`.
+   * The label mode, for a store that is not replicated. With `ignore`, the directory adopts a new label. Default
+   * `strict`.
    */
   readonly labelMode?: 'strict' | 'stripped-by-proxy' | 'ignore' | undefined
   /**
-   * Returns the fingerprints of the member's encryption keys: `() => memberlist.keyring.fingerprints()`. The directory
-   * records them, and refuses a member that has none of them. With `undefined`, it accepts any keys, and records none.
-   * Default: none.
+   * Returns the fingerprints of the cluster's keys, for a store that is not replicated. The directory records them, and
+   * refuses a start with none of them. With `undefined`, it accepts any keys, and records none. Default: none.
    */
   readonly keyFingerprints?: (() => readonly string[] | undefined) | undefined
   /** The store to restore and save. */
@@ -101,25 +105,27 @@ export class DataDir {
   readonly #storeFile: StoreFile
   readonly #lock: DataDirLock
   readonly #cluster: ClusterFile
-  readonly #isLabelChanging: boolean
   readonly #incarnation: IncarnationFile
   readonly #tokens = new Map<string, TokensFile>()
   /** Why the directory is no longer this member's. */
   #takeover: Error | undefined
   #isOpen = false
   #opening: Promise<void> | undefined
+  #admitting: Promise<undefined> | undefined
   #closing: Promise<void> | undefined
 
   /** Throws a `TypeError` with the code `CONFIG_INVALID`, listing every invalid option. */
   constructor(options: DataDirInit) {
     assertOptions(options, checks, configError('DataDir'))
-    const { path, name, store, label = '', keyFingerprints = () => undefined, snapshotIntervalMs = 5000 } = options
+    const { name, store, snapshotIntervalMs = 5000 } = options
     const system = completeSystem(options.system)
+    // Another disk, such as a simulated one, has no working directory.
+    const path = system.disk === nodeSystem.disk ? resolve(options.path) : options.path
     const logger = loggerOf(options.logger)
     this.#incarnation = new IncarnationFile(path, logger, system.disk)
     this.incarnationStore = this.#incarnation
-    this.#cluster = new ClusterFile(path, label, keyFingerprints, system.disk)
-    this.#isLabelChanging = options.labelMode === 'ignore'
+    const claim = () => (store.member ? memberClaim(store.member, options) : optionsClaim(options))
+    this.#cluster = new ClusterFile(path, claim, system.disk)
     this.#path = path
     this.#logger = logger
     this.#disk = system.disk
@@ -145,16 +151,16 @@ export class DataDir {
   /**
    * Locks the directory, restores the store and starts saving it periodically. If another process holds the lock,
    * nothing is read and `holder` describes that process. Rejects with the code `DATA_DIR_FOREIGN` if the directory
-   * belongs to a cluster with another label or other keys, and with any file system error. If the store is
+   * has data of a cluster with another label or other keys, and with any file system error. If the store is
    * replicated, `memberlist.start()` does this, and rejects with `DATA_DIR_IN_USE` if the lock is held, and with
    * `DATA_DIR_UNUSABLE` for a file system error.
    */
   async open(): Promise<{ readonly ok: true } | { readonly ok: false; readonly holder: string }> {
     // The first check leaves a foreign directory untouched. The second sees what the lock's last holder has recorded.
-    await this.#cluster.admit(this.#isLabelChanging)
+    await this.#cluster.admit()
     const holder = await this.#lock.take()
     if (holder !== undefined) return { ok: false, holder }
-    if (!(await this.#cluster.admit(this.#isLabelChanging))) await this.#cluster.save()
+    await this.#cluster.adopt()
     await makeOwnFilesPrivate(this.#disk, this.#path)
     await makeTokensPrivate(this.#disk, join(this.#path, 'tokens'))
     await this.#storeFile.open()
@@ -163,13 +169,26 @@ export class DataDir {
   }
 
   async #openAtStart(): Promise<void> {
-    if (this.#isOpen) return
-    const opened = await this.open().catch((error: unknown) => {
+    const opened = await (this.#isOpen ? this.#admitMember() : this.open()).catch((error: unknown) => {
       throw Object(error).code === 'DATA_DIR_FOREIGN' ? error : unusableError(this.#path, error)
     })
-    if (opened.ok) return
+    if (opened?.ok !== false) return
     const message = `dataDir ${this.#path} is used by ${opened.holder}; give each member its own directory`
     throw Object.assign(new Error(message), { code: 'DATA_DIR_IN_USE' })
+  }
+
+  /** Checks the member of a store that was replicated after {@link open}. Nothing of a foreign member is saved. */
+  #admitMember(): Promise<undefined> {
+    if (!this.#cluster.hasNewMember) return Promise.resolve(undefined)
+    this.#admitting ??= this.#cluster.adopt().then(
+      () => undefined,
+      (error: unknown) => {
+        if (error instanceof ForeignDirectoryError) this.#stopWriting(error)
+        else this.#admitting = undefined
+        throw error
+      },
+    )
+    return this.#admitting
   }
 
   /** Returns a value for the `tokenStore` option of a `Ring`. `MemberRings` uses it by default. */
@@ -215,6 +234,7 @@ export class DataDir {
   /** Writes again what another program has removed or changed, unless the directory is no longer this member's. */
   async #check(): Promise<void> {
     if (!(await this.#lock.verify())) return
+    await this.#admitMember()
     const record = await this.#cluster.repair()
     if (record === 'foreign') return this.#abandon('dataDir now belongs to another cluster', this.#cluster.path)
     if (record === 'repaired') warnOfRepair(this.#logger, this.#cluster.path)
@@ -226,7 +246,11 @@ export class DataDir {
       file,
       code: 'HEARSAY_DATA_DIR_TAKEN',
     })
-    this.#takeover = new Error(reason)
+    this.#stopWriting(new Error(reason))
+  }
+
+  #stopWriting(cause: Error): void {
+    this.#takeover = cause
     this.#storeFile.abandon()
     for (const file of this.#keptFiles()) file.abandon()
   }

@@ -6,8 +6,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import * as today from '../../../apps/node/src/index.ts'
-import { KvStore, register } from '../../../packages/kv/src/index.ts'
+import { KvStore, register, replicate } from '../../../packages/kv/src/index.ts'
+import { Memberlist } from '../../../packages/membership/src/index.ts'
 import { DataDir } from '../../../packages/persistence/src/index.ts'
+import { Keyring } from '../../../packages/wire/src/index.ts'
 import { DATA_WRITERS, importReleased, RELEASE, writersSince } from '../../kit/releases.ts'
 
 type Version = Pick<typeof today, 'createNode' | 'register'>
@@ -138,8 +140,9 @@ it.each([...writersSince('0606ba66').map((writer) => [writer, 'today'] as const)
     const dataDir = await directory()
     const [key, otherKey] = [new Uint8Array(16).fill(1), new Uint8Array(16).fill(2)]
     const start = async (version: typeof writer, label: string, ...encryptionKeys: Uint8Array[]) => {
-      const { createNode } = version === 'today' ? today : await importReleased<Version>(version, 'node')
+      const { createNode, register } = version === 'today' ? today : await importReleased<Version>(version, 'node')
       const node = await createNode({ name: 'a', transport: today.memoryNetwork(), dataDir, label, encryptionKeys })
+      await node.kv.update('key', register, (state) => state.set(1))
       await node.close()
     }
     await start(writer, 'blue', key)
@@ -148,3 +151,61 @@ it.each([...writersSince('0606ba66').map((writer) => [writer, 'today'] as const)
     await expect(start(reader, 'blue', otherKey, key)).resolves.toBeUndefined()
   },
 )
+
+const currentParts = { DataDir, Keyring, KvStore, Memberlist, register, replicate }
+const releasedParts: typeof currentParts = Object.assign(
+  {},
+  ...(await Promise.all(['wire', 'membership', 'kv', 'persistence'].map((name) => importReleased(RELEASE, name)))),
+)
+
+/** Runs a composed member that adds one key, and resolves with the number of keys that it started with. */
+async function runComposed(
+  parts: typeof currentParts,
+  path: string,
+  label: string,
+  keyByte: number,
+  isDeclared: boolean,
+) {
+  const keyring = new parts.Keyring([new Uint8Array(16).fill(keyByte)])
+  const memberlist = new parts.Memberlist({
+    name: 'a',
+    transport: today.memoryNetwork(),
+    label,
+    encryption: { keyring },
+  })
+  const store = new parts.KvStore()
+  parts.replicate(store, { memberlist })
+  const cluster = isDeclared && { label, keyFingerprints: () => keyring.fingerprints() }
+  new parts.DataDir({ path, name: 'a', store, ...cluster })
+  await memberlist.start({ join: [] })
+  const count = store.keys().length
+  await store.update(`key-${count}`, parts.register, (state) => state.set(1))
+  await memberlist.close()
+  return count
+}
+
+it.each([
+  ['never passes its label and keys', false, false],
+  ['passes its label and keys', true, true],
+  ['passes its label and keys only to the release', true, false],
+])('the directory of a composed member that %s survives upgrades and rollbacks', async (_, toRelease, toCurrent) => {
+  const path = await directory()
+  for (const count of [0, 2]) {
+    expect(await runComposed(releasedParts, path, 'blue', 1, toRelease)).toBe(count)
+    expect(await runComposed(currentParts, path, 'blue', 1, toCurrent)).toBe(count + 1)
+    for (const [label, keyByte] of [
+      ['green', 1],
+      ['blue', 2],
+    ] as const)
+      await expect(runComposed(currentParts, path, label, keyByte, toCurrent)).rejects.toMatchObject({
+        code: 'DATA_DIR_FOREIGN',
+      })
+  }
+})
+
+it("a directory that the release's node wrote without keys is refused by a node with keys", async () => {
+  const dataDir = await directory()
+  await run(released, dataDir, 'developer')
+  const options = { transport: today.memoryNetwork(), dataDir, encryptionKeys: [new Uint8Array(16)] }
+  await expect(today.createNode(options)).rejects.toMatchObject({ code: 'DATA_DIR_FOREIGN' })
+})

@@ -107,6 +107,7 @@ export class StoreReplication implements Replication {
     if (node?.replication !== 'none') this.#attach()
     if (!node) memberlist.skipSilentSeeds()
     store.useLimits(this.#support)
+    store.member = this.#support.member
     store.shutdown = memberlist.shutdown
     this.#published = publishedState(store, memberlist)
     const publishing = publishingOf(this.#published, node ? 'node' : 'replication')

@@ -13,3 +13,15 @@ export interface StoreFiles {
   /** Makes the final save, and resolves with the cause if a write is in no save. */
   close(): Promise<Error | undefined>
 }
+
+/** The settings of a store's member that say which cluster its files belong to. */
+export interface StoreMember {
+  readonly label: string
+  readonly labelMode: string
+  readonly encryption: {
+    readonly keyring: { fingerprints(): readonly string[] }
+    readonly verifyIncoming?: boolean | undefined
+    readonly verifyOutgoing?: boolean | undefined
+  }
+  readonly isPartOfNode: boolean
+}
