@@ -1,11 +1,11 @@
 /** The encryption options of a node. */
 import type { Check, OptionProblems } from '@hearsay/runtime/internal'
 import { type Encryption, Keyring } from './encryption.ts'
-import { KEY_REMEDY, type Keys, keyProblem, listKeys } from './key-text.ts'
+import { type EncryptionKeys, KEY_REMEDY, keyProblem, listKeys } from './key-text.ts'
 import { MAX_KEYS } from './limits.ts'
 
 interface EncryptionOptions {
-  readonly encryptionKeys?: Keys | undefined
+  readonly encryptionKeys?: EncryptionKeys | undefined
   readonly gossipVerifyIncoming?: boolean | undefined
   readonly gossipVerifyOutgoing?: boolean | undefined
 }
@@ -24,7 +24,7 @@ function checkKey(problems: OptionProblems, key: unknown, path: string): void {
 export const checkEncryptionKeys: Check = (problems, keys, path) => {
   const isList = Array.isArray(keys)
   if (!problems.require(isList || typeof keys === 'string', path, 'must be base64 text, or a list of keys')) return
-  const { length } = listKeys(keys as Keys)
+  const { length } = listKeys(keys as EncryptionKeys)
   if (!problems.require(length <= MAX_KEYS, path, `must be at most ${MAX_KEYS} keys, not ${length}`)) return
   if (!isList) checkKey(problems, keys, path)
   else for (const [index, key] of keys.entries()) checkKey(problems, key, `${path}[${index}]`)

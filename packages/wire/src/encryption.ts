@@ -7,7 +7,7 @@ import { type CipherGCMTypes, createCipheriv, createDecipheriv, createHash, type
 import { concatBytes, equalBytes } from '@hearsay/encoding/internal'
 import { brandError, brandValue, isIteration } from '@hearsay/runtime/internal'
 import { assertBytes, invalidCall, isArrayLike, kindOf } from './byte-arguments.ts'
-import { decodeKey, KEY_REMEDY, type Keys, keyProblem, listKeys } from './key-text.ts'
+import { decodeKey, type EncryptionKeys, KEY_REMEDY, keyProblem, listKeys } from './key-text.ts'
 import { labelBytes } from './label.ts'
 import { MAX_FRAME_BYTES, MAX_KEYS } from './limits.ts'
 import { MessageType, plainBytes } from './messages.ts'
@@ -124,7 +124,7 @@ export class Keyring {
    * The first key is the primary key. Text may list several keys, separated by commas, and an unset or empty variable
    * counts as no key. Throws {@link KeyringError} `KEY_LENGTH` or `TOO_MANY_KEYS`.
    */
-  constructor(keys: Keys = []) {
+  constructor(keys: EncryptionKeys = []) {
     if (ArrayBuffer.isView(keys))
       throw new KeyringError('KEY_LENGTH', `a keyring takes a list of keys or base64 text, not ${kindOf(keys)}`)
     for (const key of listKeys(keys)) this.add(key)
@@ -190,7 +190,7 @@ export class Keyring {
    * Replaces all keys atomically. The first becomes the primary key. Throws the same errors as the constructor, and
    * `PRIMARY_KEY` if that would remove the last key, and thereby turn encryption off.
    */
-  replace(keys: Keys): void {
+  replace(keys: EncryptionKeys): void {
     const next = new Keyring(keys ?? []).#keys
     if (next.length === 0 && this.size > 0)
       throw new KeyringError(

@@ -3,6 +3,7 @@ export { BodyOpener, BodySealer } from './body-sequence.ts'
 export type { Compression } from './compression.ts'
 export * from './drop.ts'
 export { type Encryption, type EncryptionVersion, Keyring, KeyringError, type KeyringErrorCode } from './encryption.ts'
+export type { EncryptionKeys } from './key-text.ts'
 export { type LabelMode, labelHeader } from './label.ts'
 export type { MemberTags } from './member-tags.ts'
 export type {

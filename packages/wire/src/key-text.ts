@@ -4,7 +4,7 @@
  * Encryption keys, each as bytes or base64 text. Text may list several keys, separated by commas or white space, so
  * that one variable can hold them. An unset or empty variable counts as no key.
  */
-export type Keys = string | readonly (string | Uint8Array | undefined)[]
+export type EncryptionKeys = string | readonly (string | Uint8Array | undefined)[]
 
 /** Valid key lengths, for AES-128, AES-192 and AES-256. */
 const KEY_LENGTHS_BYTES: readonly number[] = [16, 24, 32]
@@ -24,7 +24,7 @@ export function keyProblem(key: string | Uint8Array): string | undefined {
 export const decodeKey = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'base64'))
 
 /** Lists the keys one by one, without validating them. */
-export const listKeys = (keys: Keys): readonly (string | Uint8Array)[] =>
+export const listKeys = (keys: EncryptionKeys): readonly (string | Uint8Array)[] =>
   (typeof keys === 'string' ? [keys] : [...keys]).flatMap<string | Uint8Array>((key) => {
     if (typeof key === 'string') return key.match(/[^\s,]+/g) ?? []
     return key === undefined ? [] : [key]
