@@ -112,7 +112,7 @@ const folders = {
     'published',
     'member',
   ],
-  'packages/messaging': ['wire', 'telemetry', 'sessions', 'calls', 'clocks', 'topics', 'presence', 'node'],
+  'packages/messaging': ['wire', 'telemetry', 'sessions', 'calls', 'clocks', 'topics', 'presence', 'streams', 'node'],
   'packages/sharding': ['copies', 'databases', 'placement', 'storage', 'calls', 'keys', 'handover', 'node'],
 }
 const isEntryPoint = (file) => /\/src\/(index|internal|contract|laws|wrappers)\.ts$/.test(file)

@@ -30,6 +30,7 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'quorums-need-own-replicas' },
   { changeset: 'kept-entries-need-a-data-dir' },
   { changeset: 'changes-state-their-keys' },
+  { changeset: 'streams-replace-connect' },
   { changeset: 'invalid-seeds-fail-the-start' },
   { changeset: 'unset-variables-fail-the-start' },
   { changeset: 'directories-follow-their-member' },

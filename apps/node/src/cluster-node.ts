@@ -2,8 +2,8 @@
 
 import { SeedJoiner } from '@hearsay/discovery'
 import { CountingResolver, seedOptionNames } from '@hearsay/discovery/internal'
-import { replicate } from '@hearsay/kv'
-import { Histogram, isStorePair, type StoreMethods, type StoreReplication } from '@hearsay/kv/internal'
+import { type Replication, replicate } from '@hearsay/kv'
+import { Histogram, isStorePair, type StoreMethods } from '@hearsay/kv/internal'
 import { type JoinResult, Memberlist, nodeSystem, type SpreadResult, type ZoneRouting } from '@hearsay/membership'
 import { alertmanagerRelay, alertmanagerStateRelay, hasTags, invalidCall, NodeView } from '@hearsay/membership/internal'
 import { Messaging } from '@hearsay/messaging'
@@ -67,7 +67,7 @@ export class ClusterNode extends NodeWithParts implements HearsayNode {
       memberlist,
       flushTimeoutMs: settings.flushTimeoutMs,
       node: { replication: settings.kvTraffic ? (settings.replication ?? 'direct') : 'none' },
-    }) as StoreReplication
+    }) as Replication & { readonly methods: StoreMethods }
     if (program === 'serf') this.serf = new SerfMember(memberlist, settings, system.random)
     if (program === 'alertmanager')
       memberlist.use(alertmanagerRelay(memberlist, system)).use(alertmanagerStateRelay(memberlist, system))

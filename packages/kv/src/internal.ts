@@ -1,7 +1,7 @@
 /** Internals for the other packages of hearsay, and for tests. They may change with every release. */
 
 export { isStorePair } from './member/shared-channel.ts'
-export { leaveChecks, type StoreMethods, type StoreReplication } from './member/store-replication.ts'
+export { leaveChecks, type StoreMethods } from './member/store-replication.ts'
 export {
   decodeFullState,
   decodePair,

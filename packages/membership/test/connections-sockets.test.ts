@@ -30,7 +30,7 @@ async function start(
 /** Makes a member accept every connection and echo its data. */
 function echo(member: Memberlist): MemberConnection[] {
   const opened: MemberConnection[] = []
-  member.acceptConnections({
+  member.acceptMembers({
     answer: (_member, theirs) => theirs,
     opened: (connection) => {
       const { stream } = connection
@@ -80,7 +80,7 @@ describe.each<readonly [string, () => Promise<() => Transport>, Partial<Memberli
     const [a, b] = [await start('a', make(), options), await start('b', make(), options)]
     await b.join([a.address])
     echo(a)
-    const connection = await b.connect('a', hello)
+    const connection = await b.dialMember('a', hello)
     expect(connection).toMatchObject({ member: 'a', hello })
     const bytes = Uint8Array.from({ length: 300_000 }, (_, index) => (index * 7919) >> 8)
     expect((await exchange(connection!, bytes)).equals(bytes)).toBe(true)
@@ -96,7 +96,7 @@ it.each([
   const opened = echo(a)
   const connections: MemberConnection[] = []
   while (connections.length < 1100) {
-    const some = await Promise.all(Array.from({ length: 100 }, () => b.connect('a', hello)))
+    const some = await Promise.all(Array.from({ length: 100 }, () => b.dialMember('a', hello)))
     connections.push(...some.map((connection) => connection!))
   }
   const port = Number(a.address.split(':')[1])

@@ -16,7 +16,7 @@ const hello = text('from a')
 /** Makes a member accept every connection, and returns the list that collects them. */
 function agreeing(member: Memberlist, answer: Uint8Array | undefined = text('from b')) {
   const opened: MemberConnection[] = []
-  member.acceptConnections({ answer: () => answer, opened: (connection) => opened.push(connection) })
+  member.acceptMembers({ answer: () => answer, opened: (connection) => opened.push(connection) })
   return opened
 }
 
@@ -56,7 +56,7 @@ describe('a connection', () => {
   it('is open at both ends, each with the name and the hello of the other', async () => {
     const { world, a, b } = await pair()
     const opened = agreeing(b)
-    const near = (await world.finish(a.connect('b', hello)))!
+    const near = (await world.finish(a.dialMember('b', hello)))!
     const [far] = opened
     expect([near.member, words(near.hello), words(near.ownHello)]).toEqual(['b', 'from b', 'from a'])
     expect([far!.member, words(far!.hello), words(far!.ownHello)]).toEqual(['a', 'from a', 'from b'])
@@ -65,7 +65,7 @@ describe('a connection', () => {
   it('delivers all data after the handshake in order, including data that follows it immediately', async () => {
     const { world, a, b } = await pair()
     const opened: MemberConnection[] = []
-    b.acceptConnections({
+    b.acceptMembers({
       answer: () => text('from b'),
       opened: (connection) => {
         opened.push(connection)
@@ -73,7 +73,7 @@ describe('a connection', () => {
         for (let i = 0; i < 50; i++) connection.stream.write(text(`${i} `))
       },
     })
-    const near = (await world.finish(a.connect('b', hello)))!
+    const near = (await world.finish(a.dialMember('b', hello)))!
     await world.pass(100)
     const atA = read(near.stream)
     near.stream.write(text('one '))
@@ -90,7 +90,7 @@ describe('a connection', () => {
   it('stays open beyond the stream timeout, until the member closes', async () => {
     const { world, a, b } = await pair()
     const opened = agreeing(b)
-    const near = (await world.finish(a.connect('b', hello)))!
+    const near = (await world.finish(a.dialMember('b', hello)))!
     const [atA, atB] = [read(near.stream), read(opened[0]!.stream)]
     await world.pass(10 * brisk.streamTimeoutMs)
     near.stream.write(text('still here'))
@@ -103,7 +103,7 @@ describe('a connection', () => {
   it('buffers a bounded number of bytes while it is not being read', async () => {
     const { world, a, b } = await pair()
     const opened = agreeing(b)
-    const near = (await world.finish(a.connect('b', hello)))!
+    const near = (await world.finish(a.dialMember('b', hello)))!
     const atA = read(near.stream)
     near.stream.write(new Uint8Array(MAX_UNREAD_CONNECTION_BYTES))
     await world.pass(100)
@@ -120,7 +120,7 @@ describe('a connection', () => {
 describe('a member that declines persistent connections replies with an ordinary ack', () => {
   it.each<readonly [string, Parameters<World['member']>[2], (b: Memberlist) => unknown]>([
     ['without a handler', {}, () => undefined],
-    ['when the handler refuses', {}, (b) => b.acceptConnections({ answer: () => undefined, opened: () => {} })],
+    ['when the handler refuses', {}, (b) => b.acceptMembers({ answer: () => undefined, opened: () => {} })],
     ['with the faithful policy', { policy: { ...faithful } }, agreeing],
   ])('%s', async (_when, options, prepare) => {
     const world = new World()
@@ -130,18 +130,18 @@ describe('a member that declines persistent connections replies with an ordinary
     for (const member of [a, b]) await world.finish(member.start())
     await world.finish(b.join([a.address]))
     const opened = prepare(b)
-    expect(await world.finish(a.connect('b', hello))).toBeUndefined()
+    expect(await world.finish(a.dialMember('b', hello))).toBeUndefined()
     expect(opened ?? []).toEqual([])
     expect(b.metrics().messagesIn).toMatchObject({ 'stream-ping': 1 })
     // A member with the faithful policy never requests a connection.
     const sent = b.metrics().messagesOut['stream-ping']
     agreeing(a)
-    if (options?.policy) expect(await world.finish(b.connect('a', hello))).toBeUndefined()
+    if (options?.policy) expect(await world.finish(b.dialMember('a', hello))).toBeUndefined()
     expect(b.metrics().messagesOut['stream-ping']).toBe(sent)
   })
 })
 
-describe('connect', () => {
+describe('dialMember', () => {
   const code = (world: World, promise: Promise<unknown>) =>
     world.finish(
       promise.then(
@@ -152,21 +152,21 @@ describe('connect', () => {
 
   it('rejects with an error code when it cannot connect', async () => {
     const { world, network, a, b } = await pair()
-    expect(await code(world, a.connect('nobody', hello))).toBe('UNKNOWN_MEMBER')
-    expect(await code(world, a.connect('a', hello))).toBe('UNKNOWN_MEMBER')
-    expect(await code(world, a.connect('b', new Uint8Array(0)))).toBe('INVALID_ARGUMENT')
-    expect(await code(world, a.connect('b', new Uint8Array(65)))).toBe('INVALID_ARGUMENT')
-    expect(await code(world, a.connect('b', hello, { signal: AbortSignal.abort() }))).toBe('ABORTED')
+    expect(await code(world, a.dialMember('nobody', hello))).toBe('UNKNOWN_MEMBER')
+    expect(await code(world, a.dialMember('a', hello))).toBe('UNKNOWN_MEMBER')
+    expect(await code(world, a.dialMember('b', new Uint8Array(0)))).toBe('INVALID_ARGUMENT')
+    expect(await code(world, a.dialMember('b', new Uint8Array(65)))).toBe('INVALID_ARGUMENT')
+    expect(await code(world, a.dialMember('b', hello, { signal: AbortSignal.abort() }))).toBe('ABORTED')
     network.cut(a.address, b.address, 'both')
     const abort = new AbortController()
-    const aborted = code(world, a.connect('b', hello, { signal: abort.signal }))
+    const aborted = code(world, a.dialMember('b', hello, { signal: abort.signal }))
     abort.abort()
     expect(await aborted).toBe('ABORTED')
-    expect(await code(world, a.connect('b', hello))).toBe('CONNECT_FAILED')
-    const closed = code(world, b.connect('a', hello))
+    expect(await code(world, a.dialMember('b', hello))).toBe('CONNECT_FAILED')
+    const closed = code(world, b.dialMember('a', hello))
     await world.finish(b.close())
     expect(await closed).toBe('CLOSED')
-    expect(await code(world, b.connect('a', hello))).toBe('CLOSED')
+    expect(await code(world, b.dialMember('a', hello))).toBe('CLOSED')
   })
 
   it('rejects when the peer accepts the stream but never responds, or when it is aborted', async () => {
@@ -190,8 +190,8 @@ describe('connect', () => {
     silent.send(a.address, encodePacket([Part.of(alive)]), 'gossip')
     await world.until(() => a.member('silent') !== undefined)
     const abort = new AbortController()
-    const waiting = code(world, a.connect('silent', hello))
-    const calledOff = a.connect('silent', hello, { signal: abort.signal }).catch(({ code }) => code)
+    const waiting = code(world, a.dialMember('silent', hello))
+    const calledOff = a.dialMember('silent', hello, { signal: abort.signal }).catch(({ code }) => code)
     await world.pass(20)
     abort.abort()
     expect(await calledOff).toBe('ABORTED')
@@ -219,7 +219,7 @@ describe('connect', () => {
     await world.finish(b.join([a.address]))
     isBusy = true
     const startMs = world.now
-    expect(await code(world, a.connect('b', hello))).toBe('CONNECT_FAILED')
+    expect(await code(world, a.dialMember('b', hello))).toBe('CONNECT_FAILED')
     expect(world.now - startMs).toBeCloseTo(timeoutMs)
   })
 })
@@ -292,7 +292,7 @@ describe('a ping that requests a persistent connection', () => {
     const answer = () => {
       throw new Error('a mistake of the application')
     }
-    b.acceptConnections({ answer, opened: () => {} })
+    b.acceptMembers({ answer, opened: () => {} })
     expect(await ask(world, network, b, {})).toEqual(ordinary)
     expect(b.metrics().delegateErrors).toBe(2)
   })
@@ -303,15 +303,15 @@ describe('a rejection from an async connection handler', () => {
 
   it('is counted and leaves the connection open when it comes from `opened`', async () => {
     const { world, a, b } = await pair()
-    b.acceptConnections({ answer: () => text('from b'), opened: reject })
-    expect(await world.finish(a.connect('b', hello))).toBeDefined()
+    b.acceptMembers({ answer: () => text('from b'), opened: reject })
+    expect(await world.finish(a.dialMember('b', hello))).toBeDefined()
     expect(b.metrics().delegateErrors).toBe(1)
   })
 
   it('declines the connection when it comes from `answer`', async () => {
     const { world, a, b } = await pair()
-    b.acceptConnections({ answer: reject as never, opened: () => {} })
-    expect(await world.finish(a.connect('b', hello))).toBeUndefined()
+    b.acceptMembers({ answer: reject as never, opened: () => {} })
+    expect(await world.finish(a.dialMember('b', hello))).toBeUndefined()
     // One error for the rejection, and one because a promise is not a valid hello.
     expect(b.metrics().delegateErrors).toBe(2)
   })

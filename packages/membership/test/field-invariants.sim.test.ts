@@ -58,7 +58,7 @@ it("a member's invariants hold during joins, partitions and crashes, in every cl
       await world.finish(member.join(['10.9.9.9:7946']))
       expect(brokenInvariants(member, seen)).toEqual([])
       const [seed, other] = await world.cluster(['b', 'c'], network)
-      seed!.acceptConnections({ answer: (_, hello) => hello, opened: () => {} })
+      seed!.acceptMembers({ answer: (_, hello) => hello, opened: () => {} })
       member.rounds.add(
         { isPeriodic: false, intervalMs: 50 },
         { isJoined: () => true, run: async () => 'done', failed() {} },
@@ -70,7 +70,7 @@ it("a member's invariants hold during joins, partitions and crashes, in every cl
         cut: () => network.cut(member.address, seed!.address, 'both'),
         heal: () => network.heal(),
         crash: () => other!.close(),
-        connect: () => member.connect('b', Uint8Array.of(1)),
+        connect: () => member.dialMember('b', Uint8Array.of(1)),
         leave: () => member.leave(),
         metadata: () => member.updateMeta(new Uint8Array(calls.length)),
       }

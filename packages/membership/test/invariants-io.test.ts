@@ -221,8 +221,8 @@ it('a connection that is not read is closed exactly when it holds too many bytes
       async (sizes) => {
         const world = new World()
         const [a, b] = await world.cluster(['a', 'b'], world.network({ delayMs: () => 1 }))
-        b!.acceptConnections({ answer: (_, hello) => hello, opened: () => {} })
-        const { stream } = (await world.finish(a!.connect('b', Uint8Array.of(1)))) as MemberConnection
+        b!.acceptMembers({ answer: (_, hello) => hello, opened: () => {} })
+        const { stream } = (await world.finish(a!.dialMember('b', Uint8Array.of(1)))) as MemberConnection
         let total = 0
         for (const size of sizes) {
           stream.write(new Uint8Array(size))

@@ -119,7 +119,7 @@ it('a member that closes while a connection request is queued for decoding does 
   const transport = udpTcpTransport({ bindAddress: '127.0.0.1', bindPort: 0 })
   const member = new Memberlist({ name: 'b', transport, system, logger: false })
   const answered: string[] = []
-  member.acceptConnections({
+  member.acceptMembers({
     answer(name) {
       answered.push(name)
       // Exhaust this turn's time budget.

@@ -25,6 +25,13 @@ export type {
   PresenceJoin,
   PresenceLeave,
 } from './presence/types.ts'
+export {
+  defineStream,
+  type StreamContext,
+  type StreamHandler,
+  type StreamMethods,
+  type StreamOptions,
+} from './streams/definition.ts'
 export type { BrokenLink, MessagingMetrics } from './telemetry/metrics.ts'
 export type { RequestMetrics } from './telemetry/request-metrics.ts'
 export {

@@ -32,6 +32,7 @@ export { LOG_PERIOD_MS, MAX_LOGGED_SUBJECTS, REPEAT_WARNING_MS } from './process
 export * from './request-definition.ts'
 export * from './shared-warnings.ts'
 export * from './standard-schema.ts'
+export * from './stream-definition.ts'
 export type { Timers } from './system.ts'
 export { backgroundClock, nodeClock } from './system.ts'
 export * from './system-option.ts'

@@ -43,6 +43,8 @@ export interface Ping {
   readonly sourceNode: string
   /** A hearsay extension that requests a persistent stream; see {@link MAX_HELLO_BYTES}. In a packet, a notice. */
   readonly connection?: Uint8Array
+  /** Like `connection`, for a stream of the application. A member without such streams ignores it. */
+  readonly stream?: Uint8Array
 }
 
 /**
@@ -59,11 +61,13 @@ export const ping = bodyCodec(
     { key: 'SourceNode', type: 'text', property: 'sourceNode', omitEmpty: true },
     { key: 'SourcePort', type: 'uint16', property: 'sourcePort', omitEmpty: true },
     connectionField,
+    { key: 'Stream', type: 'hello', property: 'stream', omitEmpty: true },
   ],
-  (node, seqNo, sourceAddress, sourceNode, sourcePort, connection): Ping =>
-    connection === null
-      ? { type: 'ping', seqNo, node, sourceAddress, sourcePort, sourceNode }
-      : { type: 'ping', seqNo, node, sourceAddress, sourcePort, sourceNode, connection },
+  (node, seqNo, sourceAddress, sourceNode, sourcePort, connection, stream): Ping => {
+    const plain = { type: 'ping', seqNo, node, sourceAddress, sourcePort, sourceNode } as const
+    if (connection === null && stream === null) return plain
+    return { ...plain, ...(connection && { connection }), ...(stream && { stream }) }
+  },
 )
 
 /** Requests that a member ping another member on the sender's behalf. */
@@ -438,9 +442,8 @@ export function encodedSize(message: PacketMessage): number {
 }
 
 function pingSize(message: Ping): number {
-  const { node, seqNo, sourceAddress, sourceNode, sourcePort, connection } = message
-  if (sourceAddress === null || sourceAddress.length === 0 || sourceNode === '' || sourcePort === 0 || connection)
-    return ping.size(message)
+  const { node, seqNo, sourceAddress, sourceNode, sourcePort, connection, stream } = message
+  if (!sourceAddress?.length || sourceNode === '' || sourcePort === 0 || connection || stream) return ping.size(message)
   const source = bytesSize(sourceAddress) + textFieldSize(sourceNode) + uintSize(sourcePort)
   return PING_KEYS_BYTES + textFieldSize(node) + uintSize(seqNo) + source
 }

@@ -58,7 +58,7 @@ export class Victim {
     this.memberlist.on('message', () => {})
     this.memberlist.on('member', () => {})
     // Like an application, echoes the data of a connection and closes it after a delay.
-    this.memberlist.acceptConnections({
+    this.memberlist.acceptMembers({
       answer: (_member, hello) => hello,
       opened: ({ stream }) => {
         this.connections++

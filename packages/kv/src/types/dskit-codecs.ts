@@ -7,8 +7,6 @@ export const RING_CODEC = 'ringDesc'
 export const PARTITION_RING_CODEC = 'partitionRingDesc'
 const BEACON_CODEC = 'propagationDelayTracker'
 
-export type RingCodec = typeof RING_CODEC | typeof PARTITION_RING_CODEC
-
 export const isRing = (codecId: string): boolean => codecId === RING_CODEC || codecId === PARTITION_RING_CODEC
 
 /** Whether timers rewrite the value for as long as its writers run. */

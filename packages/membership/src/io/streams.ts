@@ -357,7 +357,7 @@ export class Streams {
 
   #request(exchange: ExchangeId, incoming: Incoming, message: StreamMessage, { rest, label }: StreamReader): void {
     this.#counters.messagesIn.add(`stream-${message.type}`)
-    if (message.type === 'ping' && message.connection) {
+    if (message.type === 'ping' && (message.connection || message.stream)) {
       const next = this.takeOver?.({ ping: message, stream: incoming.stream, rest, label })
       if (typeof next === 'string')
         return this.close({ kind: 'close-stream', exchange, reply: { type: 'error', error: next } })

@@ -28,7 +28,7 @@ import {
   seedList,
 } from '../io/calls.ts'
 import { CarriedPackets, type PacketCarrier, type PacketEndpoint } from '../io/carried-packets.ts'
-import { type ConnectionHandler, Connections, type MemberConnection } from '../io/connections.ts'
+import { type ConnectionHandler, Connections, type HelloField, type MemberConnection } from '../io/connections.ts'
 import { callGuarded, type Delegate, delegateHost } from '../io/delegates.ts'
 import { MembershipDriver } from '../io/driver.ts'
 import { EventListeners, type Events, type Message } from '../io/events.ts'
@@ -748,20 +748,21 @@ export class Memberlist {
   }
 
   /**
-   * Opens a persistent stream to a live member and sends it `hello` (1 to 64 bytes). Resolves with `undefined` if the
-   * member declines or supports only memberlist's protocol. Rejects with `UNKNOWN_MEMBER`, `CONNECT_FAILED` or
-   * `ABORTED`.
+   * @internal Opens a persistent stream to a live member and sends it `hello` (1 to 64 bytes). The caller encrypts what
+   * follows. Resolves with `undefined` if the member declines or supports only memberlist's protocol. Rejects with
+   * `UNKNOWN_MEMBER`, `CONNECT_FAILED` or `ABORTED`.
    */
-  connect(name: string, hello: Uint8Array, options: SignalOption = {}): Promise<MemberConnection | undefined> {
-    return this.#call(() => {
-      const { signal } = this.#checked('connect()', options, SIGNAL_OPTION)
-      return this.#calls.during(this.#connections.open(name, hello, signal))
-    })
+  dialMember(
+    name: string,
+    hello: Uint8Array,
+    { signal, field = 'connection' }: SignalOption & { readonly field?: HelloField } = {},
+  ): Promise<MemberConnection | undefined> {
+    return this.#call(() => this.#calls.during(this.#connections.open(name, hello, signal, field)))
   }
 
-  /** Starts accepting persistent streams from other members. */
-  acceptConnections(handler: ConnectionHandler): void {
-    this.#connections.accept(handler)
+  /** @internal Starts accepting persistent streams from other members. */
+  acceptMembers(handler: ConnectionHandler, field: HelloField = 'connection'): void {
+    this.#connections.accept(handler, field)
   }
 
   /**

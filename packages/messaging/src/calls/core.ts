@@ -10,7 +10,7 @@ import { REPLACE_AFTER_MS } from '../sessions/liveness.ts'
 import { PacketCarrier } from '../sessions/packet-carrier.ts'
 import type { RemoteProcess } from '../sessions/remote-process.ts'
 import type { Session } from '../sessions/session.ts'
-import { Streams } from '../sessions/streams.ts'
+import { TransportStreams } from '../sessions/transport-streams.ts'
 import type { WriteChannel } from '../sessions/write-order.ts'
 import { type MessagingSystem, nodeSystem } from '../system.ts'
 import { type BrokenLink, Counters, type MessagingMetrics } from '../telemetry/metrics.ts'
@@ -66,7 +66,7 @@ export class MessagingCore {
   readonly #counters = new Counters()
   readonly #machine = new Connections<Call>()
   readonly #driver: ConnectionsDriver
-  readonly #streams: Streams
+  readonly #streams: TransportStreams
   readonly #handlers: Handlers<Session<Call>>
   readonly #systemHandlers = new Map<number, RequestHandler>()
   readonly #sender: Sender
@@ -170,7 +170,7 @@ export class MessagingCore {
       else if (type === 'leave') this.memberGone(member.name, { hasLeft: true })
       else if (type === 'join') this.memberJoined(member.name)
     })
-    this.#streams = new Streams({
+    this.#streams = new TransportStreams({
       host,
       system,
       counters,

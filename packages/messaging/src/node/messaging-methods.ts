@@ -1,9 +1,10 @@
 /** The messaging methods of a node and of `Messaging`, as applications see them. */
 
 import type { Member } from '@hearsay/membership'
-import type { RequestDefinition } from '@hearsay/runtime/internal'
+import type { RequestDefinition, StreamDefinition } from '@hearsay/runtime/internal'
 import type { Abortable, BroadcastResult, NotifyOptions, RequestHandler, RequestOptions } from '../calls/call-types.ts'
 import type { Presence } from '../presence/types.ts'
+import type { StreamMethods } from '../streams/definition.ts'
 import type { Topic, TopicDefinition } from '../topics/definition.ts'
 import type { Rpc } from './rpc.ts'
 
@@ -79,6 +80,8 @@ export interface MessagingMethods {
   notify(to: string | Pick<Member, 'name'>, name: string, body?: unknown, options?: NotifyOptions): Promise<void>
   /** Returns typed `handle`, `request` and `notify` methods for a request from `defineRequest`. */
   rpc<Definition extends RequestDefinition>(definition: Definition): Rpc<Definition>
+  /** Returns the methods that open and accept a duplex stream from `defineStream`. */
+  stream(definition: StreamDefinition): StreamMethods
   /**
    * Resolves once every live member knows this one, and this one knows every member that they know. The start does
    * this, so call it only after joining two clusters, or to find out which members respond: `missed` lists

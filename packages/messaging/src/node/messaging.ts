@@ -3,6 +3,7 @@
  * memberlist protocol receive bytes, on a separate stream for each message.
  */
 
+import type { Duplex } from 'node:stream'
 import type { SizeLimit } from '@hearsay/encoding/plain-data'
 import {
   type Member,
@@ -23,11 +24,13 @@ import {
   droppableFailure,
   droppableIf,
   flag,
+  isStreamDefinition,
   isThenable,
   must,
   type NodeActivity,
   type RequestDefinition,
   type StandardSchema,
+  type StreamDefinition,
   shown,
 } from '@hearsay/runtime/internal'
 import { assertValidRequestName, tooLarge } from '../calls/call-errors.ts'
@@ -49,6 +52,8 @@ import { invalidArgument, MessagingError, type MessagingErrorCode } from '../err
 import { Presences } from '../presence/presences.ts'
 import type { Presence } from '../presence/types.ts'
 import type { Call } from '../sessions/call.ts'
+import type { StreamMethods } from '../streams/definition.ts'
+import { Streams, type StreamTarget } from '../streams/streams.ts'
 import { nodeSystem } from '../system.ts'
 import type { MessagingMetrics } from '../telemetry/metrics.ts'
 import type { OpenSpan } from '../telemetry/opentelemetry.ts'
@@ -107,6 +112,7 @@ export class Messaging implements MessagingMethods {
   readonly #readers: MessageReaders
   readonly #presences: Presences
   readonly #topics: Topics
+  readonly #streams: Streams
   /** @internal The application's figures for the live page. */
   readonly activity: NodeActivity
   /** @internal What messaging adds to a node. */
@@ -187,11 +193,19 @@ export class Messaging implements MessagingMethods {
         this.#continuity.replaced(member, previous)
         this.#announcements.replaced(member, previous.lacksBroadcasts)
         this.#topics.replaced(member)
+        this.#streams.replaced(member)
       },
       onMaybeReplaced: (member) => this.#announcements.replaced(member, true),
     })
     this.#core = messaging
     this.#topics = new Topics(memberlist, messaging, system, reports)
+    this.#streams = new Streams({
+      memberlist,
+      system,
+      request: (to, name, claim, options, key) => this.call(to, name, claim, options, undefined, key),
+      serve: (name, handler) => this.serve(name, handler, undefined),
+      handlerFailed: (failure) => reports.callbacks().onHandlerFailed?.(failure),
+    })
     this.#clocks = new ClockMonitor({ memberlist, messaging, system, logger })
     this.#presences = new Presences({ memberlist, messaging, system, logger, run: bootId })
     this.activity = serveActivity(messaging, this.#topics, this.#presences)
@@ -219,7 +233,7 @@ export class Messaging implements MessagingMethods {
     this.#listeners = new MessagingListeners(memberlist, reports, this.#readers, node)
     this.methods = nodeMethods(this)
     memberlist.parts.messaging = {
-      ...leaveSteps({ ...parts, reports, topics, presences: this.#presences, goodbye }),
+      ...leaveSteps({ ...parts, reports, topics, presences: this.#presences, streams: this.#streams, goodbye }),
       api: this,
       methods: this.methods,
       problems: () => this.problems(),
@@ -253,6 +267,14 @@ export class Messaging implements MessagingMethods {
     )
   }
 
+  /** @internal Called by `MemberRings`. Returns the function that opens a stream to a key's owner. */
+  connectRingStreams(watchKey: Streams['watchKey']): RequestOwner {
+    this.#streams.watchKey = watchKey
+    return ringRequests(this.#memberlist, (member, name, key, options, ringKey) =>
+      this.#openStream(member, name, options, { key: key as StreamTarget['key'], ringKey }),
+    )
+  }
+
   /** @internal Returns a stand-in for a body, which the requests of rings can send several times. */
   captureBody(body: unknown): unknown {
     return new CapturedBody(body)
@@ -262,6 +284,32 @@ export class Messaging implements MessagingMethods {
   rpc<Definition extends RequestDefinition>(definition: Definition, extra?: unknown): Rpc<Definition> {
     this.#assertOneArgument('rpc', extra, 'call handle() or request() on its result')
     return bindRpc(this, definition)
+  }
+
+  stream(definition: StreamDefinition): StreamMethods
+  stream(definition: StreamDefinition, extra?: unknown): StreamMethods {
+    this.#assertOneArgument('stream', extra, 'call handle() or open() on its result')
+    if (!isStreamDefinition(definition))
+      throw invalidArgument(`stream() takes the result of defineStream(), not ${shown(definition)}`)
+    return {
+      handle: (handler) => this.#streams.handle(definition.name, handler),
+      open: (to, options = {}) =>
+        droppableIf(
+          (error) => this.#isRemoteFailure(error, nameOf(to)),
+          () => this.#openStream(nameOf(to), definition.name, options),
+        ),
+    }
+  }
+
+  async #openStream(to: string, name: string, options: RequestOptions, target?: StreamTarget): Promise<Duplex> {
+    this.#assertValidCall(to, options, requestChecks)
+    try {
+      return await this.#streams.open(to, name, options, target)
+    } catch (error) {
+      // Many failures need no I/O, and a loop that retries them must not block the event loop.
+      await this.#core.yieldIfBusy()
+      throw error
+    }
   }
 
   topic<Body = unknown, Input = Body>(topic: string | TopicDefinition<Body, Input>): Topic<Body, Input>
@@ -337,11 +385,12 @@ export class Messaging implements MessagingMethods {
 
   /** Returns cumulative counters and current gauges. */
   metrics(): MessagingMetrics {
-    return this.#core.metrics()
+    return { ...this.#core.metrics(), openStreams: this.#streams.count }
   }
 
   /** Reports the messages that can no longer be delivered, and closes all connections. */
   close(): void {
+    this.#streams.close()
     this.#presences.close()
     this.#undelivered.close()
     this.#continuity.close()

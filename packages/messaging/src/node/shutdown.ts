@@ -4,6 +4,7 @@ import { type MessagingPart, whileOthersListen } from '@hearsay/membership/inter
 import type { TimeLimit } from '@hearsay/runtime/internal'
 import type { MessagingCore } from '../calls/core.ts'
 import type { Presences } from '../presence/presences.ts'
+import type { Streams } from '../streams/streams.ts'
 import type { Topics } from '../topics/topics.ts'
 import { type Goodbye, HANDOVER_TIMEOUT_MS } from './goodbye.ts'
 import type { Reports } from './reports.ts'
@@ -19,6 +20,7 @@ interface ShutdownParts {
   readonly topics: Topics
   readonly presences: Presences
   readonly witness: Witness
+  readonly streams: Streams
   readonly goodbye: Goodbye
 }
 
@@ -34,7 +36,11 @@ export function leaveSteps(parts: ShutdownParts): Pick<MessagingPart, LeaveStep>
       presences.stop()
       witness.stop()
     },
-    drain: (limit, stored) => drainWork(parts, limit, stored),
+    async drain(limit, stored) {
+      // First, because the handlers of streams may still call and be called.
+      if (parts.streams.beginLeave()) await parts.streams.drain(limit)
+      await drainWork(parts, limit, stored)
+    },
     async sayGoodbye(limit) {
       await say(limit)
       await goodbye.sayInHaste()

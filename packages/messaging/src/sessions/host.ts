@@ -1,12 +1,7 @@
 /** The membership interface that connections depend on. */
 import { concatBytes } from '@hearsay/encoding/internal'
-import type {
-  ConnectionHandler,
-  LinkMonitor,
-  MemberConnection,
-  PacketCarrier,
-  PacketEndpoint,
-} from '@hearsay/membership'
+import type { LinkMonitor, PacketCarrier, PacketEndpoint } from '@hearsay/membership'
+import type { ConnectionHandler, MemberConnection } from '@hearsay/membership/internal'
 import type { Encryption } from '@hearsay/wire'
 import type { Sealing } from '../wire/batches.ts'
 
@@ -28,8 +23,8 @@ export interface MessagingHost {
   readonly label: string
   readonly encryption: Encryption
   /** Opens a connection to a member. Resolves with `undefined` if the member supports only the memberlist protocol. */
-  connect(member: string, hello: Uint8Array): Promise<MemberConnection | undefined>
-  acceptConnections(handler: ConnectionHandler): void
+  dialMember(member: string, hello: Uint8Array): Promise<MemberConnection | undefined>
+  acceptMembers(handler: ConnectionHandler): void
   /** Looks up a member. Without this and {@link members}, the local member takes no part in relaying. */
   member?(name: string): KnownMember | undefined
   members?(): readonly KnownMember[]

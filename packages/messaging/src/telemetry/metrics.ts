@@ -17,6 +17,8 @@ export interface BrokenLink {
 /** Gauges, and counters since startup. */
 export interface MessagingMetrics {
   readonly openConnections: number
+  /** The streams that this member has opened or accepted, and that still have a connection. */
+  readonly openStreams: number
   readonly messagesSent: number
   readonly messagesReceived: number
   /** Requests sent, including notifications. */
@@ -116,6 +118,7 @@ export class Counters {
   all(openConnections: number): Omit<MessagingMetrics, 'brokenLinks' | 'relayedConnections'> {
     return {
       openConnections,
+      openStreams: 0,
       subscriptions: 0,
       remoteSubscriptions: 0,
       // Copies the counters, which are the only public fields.

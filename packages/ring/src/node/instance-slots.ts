@@ -1,6 +1,8 @@
 /** The registrations that a member's `Ring` objects for one key share. */
+
 import type { Registration } from '../lifecycler/registration.ts'
 import type { RingMoves } from '../moves/ring-moves.ts'
+import type { AskInstance } from '../options/ask-instance.ts'
 import type { RingInstanceOptions } from '../options/ring-options.ts'
 import type { PlacedCalls } from '../requests/placed.ts'
 
@@ -37,6 +39,8 @@ export interface RingHandles {
   /** The fields of the instance that were left to their defaults. A join takes them from the id's previous join. */
   readonly omitted: readonly ('zone' | 'address')[]
   readonly slots: InstanceSlots
+  /** Set if the member has messaging. It is called like a request, with the key as the body. */
+  readonly openStream?: AskInstance | undefined
   /** Set if the member can move data, and call the replicas that a layout names. */
   readonly handover?: (PlacedCalls & { moves(): RingMoves }) | undefined
 }

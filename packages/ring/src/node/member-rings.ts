@@ -40,7 +40,8 @@ import type { TokenStore } from '../tokens/tokens.ts'
 import type { RingHandles } from './instance-slots.ts'
 import { leaveRing } from './leave-within.ts'
 import { MemberMoves, type MemberMovesOptions } from './member-moves.ts'
-import { OwnedKeys, type RequestKey } from './owned-keys.ts'
+import { MovedKeys } from './moved-keys.ts'
+import { OwnedKeys, type OwnerKey, type RequestKey } from './owned-keys.ts'
 import { Ring } from './ring.ts'
 import { RingCache } from './ring-cache.ts'
 
@@ -76,6 +77,7 @@ export interface RingMessaging {
     ownsKey: (key: RequestKey) => boolean,
     handling: (key: RequestKey, handler: Promise<unknown> | undefined) => void,
   ): RequestOwner
+  connectRingStreams(watchKey: (key: OwnerKey, moved: () => void) => () => void): RequestOwner
   captureBody(body: unknown): unknown
   readonly methods: MemberMovesOptions['messaging']
 }
@@ -169,6 +171,7 @@ export class MemberRings {
   #moves: MemberMoves | undefined
   #captureBody: RingOptions['captureBody']
   #requestOwner: RequestOwner | undefined
+  #openStream: RequestOwner | undefined
   // Invariant: `#ownedKeys` has exactly these rings.
   readonly #rings = new RingCache((ring) => this.#ownedKeys.remove(ring))
   // Invariant: a key keeps its ring.
@@ -227,6 +230,8 @@ export class MemberRings {
       (key) => this.#ownedKeys.owns(key),
       (key, handler) => 'instance' in key && this.#ownedKeys.holderOf(key)?.handling(handler),
     )
+    const movedKeys = new MovedKeys(this.#ownedKeys)
+    this.#openStream = messaging.connectRingStreams((key, moved) => movedKeys.watch(key, moved))
     if (!this.#writesMarks) return
     this.#moves = new MemberMoves({
       memberlist,
@@ -270,8 +275,13 @@ export class MemberRings {
         ask: (to, name, body, time) =>
           request!(to.member, name, body, time, this.#ownedKeys.instanceKey(ring, to, to.terms)),
       }
+      const open = this.#openStream
+      const openStream: AskInstance | undefined =
+        open &&
+        ((owner, name, key, time, token) =>
+          open(this.#deaths.memberOf(owner), name, key, time, this.#ownedKeys.requestKey(ring, token!)))
       const slots = this.#rings.slotsOf(key)
-      const handles = { hasDefaultId: omitsId(options), omitted: omittedIn(options), slots, handover }
+      const handles = { hasDefaultId: omitsId(options), omitted: omittedIn(options), slots, handover, openStream }
       const ring: Ring = new Ring(full, handles)
       return this.#ownedKeys.add(ring, full)
     })

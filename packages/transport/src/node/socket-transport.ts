@@ -42,8 +42,8 @@ import type { TlsIdentity } from './tls.ts'
 /** Maximum number of seeds whose route is looked up to choose the advertised address. */
 export const MAX_SEED_ROUTES = 16
 
-/** Maximum number of persistent inbound connections; see {@link TransportStream.keepOpen}. */
-export const MAX_KEPT_CONNECTIONS = 8192
+/** Maximum number of persistent inbound connections: 8,192 for the application's streams, and as many for members. */
+export const MAX_KEPT_CONNECTIONS = 16_384
 
 /** Grace period for inbound packets that are still being received when the transport closes. */
 const FINISH_MS = 500

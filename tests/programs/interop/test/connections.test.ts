@@ -13,14 +13,14 @@ const hello = new Uint8Array(64).fill(0xc1)
 const TIMES = 20
 
 async function ask(member: Memberlist, name: string): Promise<void> {
-  for (let time = 0; time < TIMES; time++) expect(await member.connect(name, hello)).toBeUndefined()
-  const many = await Promise.all(Array.from({ length: TIMES }, () => member.connect(name, hello)))
+  for (let time = 0; time < TIMES; time++) expect(await member.dialMember(name, hello)).toBeUndefined()
+  const many = await Promise.all(Array.from({ length: TIMES }, () => member.dialMember(name, hello)))
   expect(many).toEqual(Array(TIMES).fill(undefined))
   const abort = new AbortController()
-  const calledOff = member.connect(name, hello, { signal: abort.signal })
+  const calledOff = member.dialMember(name, hello, { signal: abort.signal })
   abort.abort()
   await expect(calledOff).rejects.toMatchObject({ code: 'ABORTED' })
-  expect(await member.connect(name, hello)).toBeUndefined()
+  expect(await member.dialMember(name, hello)).toBeUndefined()
 }
 
 describe('a Go member answers a connection request with an ordinary ack, and logs no warning', () => {

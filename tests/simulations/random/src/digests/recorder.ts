@@ -70,7 +70,7 @@ function tapMessagingSimulation(): void {
     const own = host.call(this, process, encryption)
     const { member } = process
     now = process.system.now
-    tap(own, 'connect', (to) => record(['dial', member, to]))
+    tap(own, 'dialMember', (to) => record(['dial', member, to]))
     // Each end of a stream adds itself to its process.
     tap(process.ends, 'add', (stream) => tapStream(stream, member))
     return own

@@ -8,7 +8,7 @@ import type { StreamHandler, TransportStream } from '@hearsay/transport'
 
 export const DIAL_MS = 10_000
 
-type Acceptor = Parameters<MessagingHost['acceptConnections']>[0]
+type Acceptor = Parameters<MessagingHost['acceptMembers']>[0]
 
 /** A simulated process. */
 export class Process {
@@ -123,10 +123,10 @@ export class Network {
       name: process.member,
       label: 'messaging',
       encryption,
-      acceptConnections: (acceptor) => {
+      acceptMembers: (acceptor) => {
         process.acceptor = acceptor
       },
-      connect: (member, hello) =>
+      dialMember: (member, hello) =>
         new Promise((resolve, reject) => {
           const fail = (code: string): void => process.run(() => reject(Object.assign(new Error(code), { code })))
           if (!process.view.has(member)) return fail('UNKNOWN_MEMBER')

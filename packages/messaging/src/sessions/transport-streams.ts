@@ -35,7 +35,7 @@ interface Open {
 
 type Dial = Extract<ConnectionsEffect<never>, { readonly kind: 'connect' }>
 
-export interface StreamsOptions extends Omit<RouterOptions, 'newHello' | 'opened'> {
+export interface TransportStreamsOptions extends Omit<RouterOptions, 'newHello' | 'opened'> {
   readonly carriesPackets: boolean
   readonly lacksStore: boolean
   input(input: ConnectionsInput<never>): void
@@ -45,10 +45,10 @@ export interface StreamsOptions extends Omit<RouterOptions, 'newHello' | 'opened
   onUnsupported(member: string): void
 }
 
-export class Streams {
+export class TransportStreams {
   readonly handshake: Handshake
   readonly router: Router
-  readonly #options: StreamsOptions
+  readonly #options: TransportStreamsOptions
   readonly #open = new Map<number, Open>()
   /** Half-closed streams, with the functions that cancel their timeouts. */
   readonly #finishing = new Map<TransportStream, () => void>()
@@ -58,7 +58,7 @@ export class Streams {
   #heldBytes = 0
   #isClosed = false
 
-  constructor(options: StreamsOptions) {
+  constructor(options: TransportStreamsOptions) {
     this.#options = options
     this.handshake = new Handshake(options)
     this.router = new Router({

@@ -1,0 +1,301 @@
+// Goal: streams between members behave as `docs/streams.md` says.
+// Method: whole nodes and a composed member on virtual time.
+import { createHash, randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { type Duplex, Readable, Writable } from 'node:stream'
+import { buffer, text } from 'node:stream/consumers'
+import { pipeline } from 'node:stream/promises'
+import { defineKey, defineRing, defineStream, type NodeOptions, type StreamContext } from '@hearsay/node'
+import { describe, expect, it } from 'vitest'
+import { MAX_OPEN_STREAMS } from '../../../../../packages/messaging/src/streams/streams.ts'
+import { MAX_STREAM_WINDOW_BYTES } from '../../../../../packages/messaging/src/streams/windows.ts'
+import { Cluster, upTo } from '../../../../kit/simulation/cluster.ts'
+import { startComposed } from '../../../../kit/simulation/composed.ts'
+
+const upload = defineStream('upload')
+const KEY = { encryptionKeys: Buffer.alloc(32, 7).toString('base64') }
+const digest = (bytes: Uint8Array) => createHash('sha256').update(bytes).digest('hex')
+const discard = () => new Writable({ write: (_chunk, _encoding, done) => done() })
+const outcomeOf = (work: Promise<unknown>) =>
+  work.then(
+    () => 'complete',
+    ({ code }) => code,
+  )
+
+async function pair(options: NodeOptions = KEY) {
+  const cluster = new Cluster()
+  const a = await cluster.start('a', undefined, options)
+  const b = await cluster.start('b', a, options)
+  const open = (to = 'b') => cluster.finish(a.node.stream(upload).open(to))
+  /** Opens a stream whose handler does nothing, and returns both ends. */
+  async function ends(to = b) {
+    let accepted!: { far: Duplex; context: StreamContext }
+    const remove = to.node.stream(upload).handle((far, context) => {
+      accepted = { far, context }
+    })
+    const near = await open(to.node.name)
+    remove()
+    return { near, ...accepted }
+  }
+  async function expectAllClosed() {
+    await cluster.wait(100)
+    expect([a, b].map(({ node }) => node.metrics().messaging.openStreams)).toEqual([0, 0])
+    expect([...a.warnings, ...b.warnings]).toEqual([])
+  }
+  return { cluster, a, b, open, ends, expectAllClosed }
+}
+
+describe.each([
+  ['with a key', KEY, 'b'],
+  ['without a key', {}, 'b'],
+  ['to its own member', KEY, 'a'],
+] as const)('a stream %s', (_, options, to) => {
+  it.each([0, 1, 3_000_000])('carries %i bytes, and a reply after the half-close', async (size) => {
+    const scene = await pair(options)
+    scene[to].node.stream(upload).handle(async (duplex) => duplex.end(digest(await buffer(duplex))))
+    const bytes = randomBytes(size)
+    const duplex = await scene.open(to)
+    expect(await scene.cluster.finish(text(duplex.end(bytes)))).toBe(digest(bytes))
+    await scene.expectAllClosed()
+  })
+
+  it('is released after an upload that gets no reply', async () => {
+    const scene = await pair(options)
+    scene[to].node.stream(upload).handle((duplex) => pipeline(duplex, discard()))
+    await scene.cluster.finish(pipeline(Readable.from(['one', 'two']), await scene.open(to)))
+    await scene.expectAllClosed()
+  })
+
+  it('is released after a download that sends nothing', async () => {
+    const scene = await pair(options)
+    scene[to].node.stream(upload).handle((duplex) => pipeline(Readable.from(['one', 'two']), duplex))
+    const duplex = await scene.open(to)
+    await scene.expectAllClosed()
+    expect(await scene.cluster.finish(text(duplex))).toBe('onetwo')
+  })
+
+  it('holds back a writer whose reader is slow', async () => {
+    const scene = await pair(options)
+    const { near, far } = await scene.ends(scene[to])
+    const chunk = Buffer.alloc(50_000)
+    let [produced, consumed] = [0, 0]
+    const writing = pipeline(function* () {
+      for (; produced < 20_000_000; produced += chunk.length) yield chunk
+    }, near)
+    for await (const _ of upTo(100)) {
+      consumed += far.read()?.length ?? 0
+      await scene.cluster.wait(100)
+      expect(produced - consumed).toBeLessThan(MAX_STREAM_WINDOW_BYTES + 500_000)
+    }
+    const [rest] = await scene.cluster.finish(Promise.all([buffer(far), writing]))
+    expect(consumed + rest.length).toBe(20_000_000)
+  })
+})
+
+it("gives the handler the opener's name, headers and earlier writes", async () => {
+  const { cluster, a, b } = await pair()
+  const limit = defineKey<number>('limit')
+  b.node.stream(upload).handle((duplex, { from, headers, key }) => {
+    duplex.end(JSON.stringify([from, headers, key, b.node.kv.key(limit).get()]))
+  })
+  const ask = async () => {
+    await a.node.kv.key(limit).set(5)
+    return text(await a.node.stream(upload).open('b', { headers: { tenant: 't' } }))
+  }
+  expect(JSON.parse(await cluster.finish(ask()))).toEqual(['a', { tenant: 't' }, null, 5])
+})
+
+it('works between a composed member and a node, also by key', async () => {
+  const cluster = new Cluster()
+  const { node } = await cluster.start('node')
+  const { messaging, rings } = await startComposed(cluster, 'composed', [node.address])
+  node.stream(upload).handle((duplex, { key }) => duplex.end(`node ${key}`))
+  messaging.stream(upload).handle((duplex) => duplex.end('composed'))
+  await cluster.finish(node.ring('rooms').join())
+  await cluster.wait(1000)
+  const streams = [node.stream(upload).open('composed'), rings.get('rooms').stream(upload).open('k')]
+  expect(await cluster.finish(Promise.all(streams.map(async (each) => text(await each))))).toEqual([
+    'composed',
+    'node k',
+  ])
+})
+
+describe('opening', () => {
+  it('rejects with a code, and leaves no connection', async () => {
+    const { cluster, a, b, open, expectAllClosed } = await pair()
+    const streams = a.node.stream(upload)
+    b.node.handle('upload', () => 'a request of the same name')
+    expect(await outcomeOf(open())).toBe('NO_HANDLER')
+    expect(await outcomeOf(open('nobody'))).toBe('UNKNOWN_MEMBER')
+    expect(await outcomeOf(streams.open('b', { signal: AbortSignal.abort() }))).toBe('ABORTED')
+    expect(await outcomeOf(streams.open('b', { timeout: 1 } as never))).toBe('INVALID_ARGUMENT')
+    expect(await outcomeOf(cluster.finish(streams.open('b', { headers: { 'a b': '' } })))).toBe('INVALID_ARGUMENT')
+    expect(() => a.node.stream('upload' as never)).toThrow('defineStream')
+    b.node.stream(upload).handle(() => {
+      throw Object.assign(new Error('no'), { code: 'FORBIDDEN' })
+    })
+    await expect(open()).rejects.toMatchObject({ code: 'HANDLER_FAILED', cause: { code: 'FORBIDDEN' } })
+    await expectAllClosed()
+  })
+
+  it('times out while the member is unreachable', async () => {
+    const { cluster, a, b } = await pair()
+    cluster.isolate(b, [a])
+    expect(await outcomeOf(cluster.finish(a.node.stream(upload).open('b', { timeoutMs: 300 }), 400))).toBe('TIMEOUT')
+  })
+
+  it('is refused at the bound, and works again below it', async () => {
+    const { cluster, a, b, open } = await pair({})
+    for (const { node } of [a, b]) node.stream(upload).handle(() => {})
+    const local = await cluster.finish(Promise.all(upTo(MAX_OPEN_STREAMS).map(() => b.node.stream(upload).open('b'))))
+    expect(await outcomeOf(open())).toBe('TOO_MANY_STREAMS')
+    expect(await outcomeOf(cluster.finish(b.node.stream(upload).open('a')))).toBe('TOO_MANY_STREAMS')
+    local[0]!.destroy()
+    await cluster.wait(10)
+    expect(await outcomeOf(open())).toBe('complete')
+  })
+})
+
+describe('a stream that is cut', () => {
+  type Scene = Awaited<ReturnType<typeof pair>>
+  it.each<[string, string, (scene: Scene, far: Duplex) => unknown]>([
+    ['its peer is destroyed', 'STREAM_CLOSED', (_, far) => far.destroy()],
+    ['its member closes', 'CONNECTION_LOST', ({ b }) => b.node.close()],
+    // The announcement and the stream's own close race.
+    ['its member leaves', 'STREAM_CLOSED|MEMBER_GONE', ({ b }) => b.node.leave()],
+    ['its member crashes', 'CONNECTION_LOST', ({ b }) => b.process.crash()],
+    ['its member is cut off', 'MEMBER_GONE', ({ cluster, a, b }) => cluster.isolate(b, [a])],
+    ['its own member closes', 'CLOSED', ({ a }) => a.node.close()],
+  ])('fails its reader and its writer when %s', async (_, code, cut) => {
+    const scene = await pair()
+    const { near, far } = await scene.ends()
+    far.write('a part')
+    const work = Promise.all([outcomeOf(text(near)), outcomeOf(pipeline([Buffer.alloc(1_000_000)], near))])
+    await scene.cluster.wait(100)
+    cut(scene, far)
+    expect(await scene.cluster.finish(work)).toEqual([
+      expect.stringMatching(`^(${code})$`),
+      expect.stringMatching(`^(${code})$`),
+    ])
+    await scene.cluster.wait(100)
+    expect(scene.a.node.metrics().messaging.openStreams).toBe(0)
+  })
+
+  it('does not finish an upload that never arrived', async () => {
+    const { cluster, a, b, ends } = await pair()
+    const { near } = await ends()
+    cluster.isolate(b, [a])
+    expect(await cluster.finish(outcomeOf(pipeline(['small'], near)))).toBe('MEMBER_GONE')
+  })
+
+  it('ends within 75 s if only its path is broken, and otherwise stays open while idle', async () => {
+    const { cluster, a, b, ends } = await pair()
+    await cluster.start('c', a, KEY)
+    const { near, context } = await ends()
+    await cluster.wait(200_000)
+    expect([near.destroyed, context.signal.aborted]).toEqual([false, false])
+    cluster.isolate(b, [a])
+    await cluster.until(() => near.destroyed && context.signal.aborted, 76_000)
+    expect([Object(near.errored).code, a.node.member('b')?.status]).toEqual(['CONNECTION_LOST', 'alive'])
+  })
+
+  it("by its signal aborts the handler's", async () => {
+    const { cluster, a, b, expectAllClosed } = await pair()
+    const handled = new Promise((resolve) => {
+      b.node
+        .stream(upload)
+        .handle(async (duplex, { signal }) => resolve([await outcomeOf(text(duplex)), signal.aborted]))
+    })
+    const abort = new AbortController()
+    const near = await cluster.finish(a.node.stream(upload).open('b', { signal: abort.signal }))
+    near.write('a part')
+    abort.abort()
+    expect([await cluster.finish(handled), Object(near.errored).code]).toEqual([['STREAM_CLOSED', true], 'ABORTED'])
+    await expectAllClosed()
+  })
+
+  it("by its handler's rejection has that as the cause, which is logged unless it has a code", async () => {
+    const { cluster, b, open } = await pair()
+    b.node.stream(upload).handle(async (duplex) => {
+      const code = await text(duplex)
+      throw Object.assign(new Error('disk full'), code && { code })
+    })
+    const send = async (code: string) => cluster.finish(text((await open()).end(code)))
+    await expect(send('ENOSPC')).rejects.toMatchObject({ code: 'STREAM_CLOSED', cause: { code: 'ENOSPC' } })
+    expect(b.warnings).toEqual([])
+    await expect(send('')).rejects.toMatchObject({ cause: { message: 'disk full' } })
+    expect(b.warnings).toEqual(['HEARSAY_HANDLER_FAILED'])
+  })
+
+  it('after a complete early reply delivers the reply, and fails the upload', async () => {
+    const { cluster, b, open, expectAllClosed } = await pair()
+    b.node.stream(upload).handle(async (duplex) => duplex.end('too large'))
+    const near = await open()
+    const work = Promise.all([text(near), outcomeOf(pipeline([Buffer.alloc(1_000_000)], near))])
+    expect(await cluster.finish(work)).toEqual(['too large', 'STREAM_CLOSED'])
+    await expectAllClosed()
+  })
+
+  it('by a first key sends no more plain text', async () => {
+    const { cluster, a, b, ends } = await pair({})
+    const { near, far } = await ends()
+    for (const { node } of [a, b]) node.keyring.add(Buffer.alloc(32, 7))
+    const received: unknown[] = []
+    far.on('data', (chunk) => received.push(chunk))
+    expect(await cluster.finish(outcomeOf(pipeline(['secret'], near)))).toBe('CONNECTION_LOST')
+    await cluster.wait(100)
+    expect(received).toEqual([])
+  })
+})
+
+describe("a stream to a key's owner", () => {
+  const rooms = defineRing('rooms')
+  const KEYS = upTo(40).map(String)
+
+  async function ring() {
+    const scene = await pair()
+    const moved: string[] = []
+    for (const { node } of [scene.a, scene.b])
+      node.stream(upload).handle((duplex, context) => {
+        context.moved.addEventListener('abort', () => moved.push(context.key as string))
+        duplex.write(node.name)
+        duplex.pipe(duplex)
+      })
+    await scene.cluster.finish(scene.b.node.ring(rooms).join())
+    const open = async (key: string) => {
+      const duplex = await scene.a.node.ring(rooms).stream(upload).open(key)
+      return { duplex, owner: String((await once(duplex, 'data'))[0]) }
+    }
+    return { ...scene, moved, openAll: () => scene.cluster.finish(Promise.all(KEYS.map(open))) }
+  }
+
+  it('tells the handlers of exactly the keys that have moved', async () => {
+    const { cluster, a, moved, openAll } = await ring()
+    const streams = await openAll()
+    await cluster.finish(a.node.ring(rooms).join())
+    await cluster.wait(100)
+    const owners = KEYS.map((key) => a.node.ring(rooms).owner(key)!.instance.id)
+    expect(moved.toSorted()).toEqual(KEYS.filter((_, index) => owners[index] === 'a').toSorted())
+    expect([moved.length > 0, streams.some(({ duplex }) => duplex.destroyed)]).toEqual([true, false])
+    expect((await openAll()).map(({ owner }) => owner)).toEqual(owners)
+  })
+
+  it.each(['leaves', 'crashes'])('reaches the next owner if the owner %s meanwhile', async (how) => {
+    const { cluster, a, b, openAll } = await ring()
+    await cluster.finish(a.node.ring(rooms).join())
+    if (how === 'leaves') await Promise.race([b.node.leave(), cluster.wait(5)])
+    else b.process.crash()
+    expect(new Set((await openAll()).map(({ owner }) => owner))).toEqual(new Set(['a']))
+  })
+
+  it('may finish during a leave, which waits 5 s for the others', async () => {
+    const { cluster, b, moved, openAll } = await ring()
+    const [short, long] = await openAll()
+    const leaving = b.node.leave()
+    await cluster.wait(4000)
+    expect([moved.length, long!.duplex.destroyed]).toEqual([KEYS.length, false])
+    expect(await cluster.finish(text(short!.duplex.end('last')))).toBe('last')
+    await cluster.until(() => long!.duplex.destroyed, 1500)
+    await cluster.finish(leaving)
+  })
+})
