@@ -15,7 +15,7 @@ import { Counters, MAX_COUNTED_PEERS, PeerTally } from '../src/io/metrics.ts'
 import { MAX_FAILED_MEMBERS, RepeatedFailures } from '../src/io/repeated-failures.ts'
 import { StateTransfer } from '../src/io/state-transfers.ts'
 import { joinSeeds } from '../src/seeds/join-seeds.ts'
-import { SharedLookups } from '../src/seeds/seeds.ts'
+import { SharedLookups } from '../src/seeds/resolve-seed.ts'
 import { World } from './virtual-world.ts'
 
 const history = <const Action>(...actions: Action[]) =>

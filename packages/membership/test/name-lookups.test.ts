@@ -13,7 +13,7 @@ import { type Reply, startNameServer, type Zone } from '../../../tests/kit/serve
 import { addressesInHosts, fullNames, hostsFile, nameServersIn, queryTimeoutMs } from '../src/io/names/files.ts'
 import { dnsError, findRecords } from '../src/io/names/search.ts'
 import { nameResolver } from '../src/io/names/system.ts'
-import { resolveSeed, SharedLookups } from '../src/seeds/seeds.ts'
+import { resolveSeed, SharedLookups } from '../src/seeds/resolve-seed.ts'
 
 /** Starts a name server for each zone, and returns a resolver that uses them in order. */
 async function server(...zones: Zone[]) {

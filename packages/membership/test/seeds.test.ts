@@ -1,7 +1,7 @@
 // Tests parsing and resolving every seed format that memberlist and dskit accept, against a table-based resolver.
 import { describe, expect, it } from 'vitest'
 import type { Resolver } from '../src/io/names/system.ts'
-import { parseSeed, resolveSeed } from '../src/seeds/seeds.ts'
+import { parseSeed, resolveSeed } from '../src/seeds/resolve-seed.ts'
 
 const P = 7946
 

@@ -46,7 +46,7 @@ import type { JoinedSeed, JoinResult, SilentAddresses } from '../seeds/join-seed
 import { MemberSeeds } from '../seeds/member-seeds.ts'
 import { RoundRunners } from '../seeds/round-runners.ts'
 import { SeedWarnings } from '../seeds/seed-warnings.ts'
-import { invalidSeeds, refusedSeeds } from '../seeds/seeds.ts'
+import { invalidSeeds, refusedSeeds } from '../seeds/resolve-seed.ts'
 import { ownEndpoints } from '../status/local-member.ts'
 import {
   assertHooks,

@@ -6,7 +6,7 @@ import type { SeedOutcome } from '../contract/inputs-effects.ts'
 import { JOIN_CONCURRENCY, MAX_JOIN_BATCH } from '../contract/tuning.ts'
 import { aborted, MemberlistError } from '../errors.ts'
 import type { Resolver } from '../io/names/system.ts'
-import { resolveSeed, seedProblem } from './seeds.ts'
+import { resolveSeed, seedProblem } from './resolve-seed.ts'
 
 /*
  * A join contacts each address once. Many addresses are contacted in batches, and the names are looked up again before

@@ -14,7 +14,7 @@ import type { Machine } from '../machine/machine.ts'
 import { isOfHost, ownEndpoints } from '../status/local-member.ts'
 import { type JoinResult, joinSeeds, type KnownMembers, type SilentAddresses } from './join-seeds.ts'
 import { PortRangeJoiner } from './port-range.ts'
-import { resolveSeed, SharedLookups } from './seeds.ts'
+import { resolveSeed, SharedLookups } from './resolve-seed.ts'
 
 /** The parts of the local member that {@link MemberSeeds} depends on. */
 interface JoiningMember {
