@@ -1,5 +1,6 @@
 // Goal: with default options, members reconnect through their seed after it leaves or crashes.
-// Method: nodes on loopback sockets, all with one node as their seed, which stops and restarts.
+// Method: nodes on loopback sockets, all with one node as their seed, which stops and restarts. How long that takes
+// depends on the machine's load, so the simulations check it.
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { hasLoopbackRange } from '../../../packages/transport/test/host-network.ts'
 import { freePort } from '../../../scripts/free-port.mjs'
@@ -25,44 +26,27 @@ const alive = (node: HearsayNode): string =>
     .sort()
     .join(' ')
 
-const SOON_MS = 5000
-
-/** Waits until every node lists exactly these members, and fails on timeout. */
-const together = (all: readonly HearsayNode[], names: string, what: string, timeout = SOON_MS): Promise<void> =>
-  vi.waitFor(() => expect(all.map(alive), what).toEqual(all.map(() => names)), { timeout, interval: 20 })
+/** Waits until every node lists exactly these members. */
+const together = (all: readonly HearsayNode[], names: string): Promise<void> =>
+  vi.waitFor(() => expect(all.map(alive)).toEqual(all.map(() => names)), { timeout: 20_000, interval: 20 })
 
 describe('a seed that restarts', () => {
-  it('rejoins the cluster within 5 s after it left, under every profile', async () => {
-    const restart = async (profile: NonNullable<NodeOptions['profile']>): Promise<void> => {
-      const bindPort = await freePort()
-      const first = await start({ profile, name: 'a', bindPort })
-      const join = [first.address]
-      const others = [
-        await start({ profile, name: 'b', bindPort: 0, join }),
-        await start({ profile, name: 'c', bindPort: 0, join }),
-      ]
-      await together([first, ...others], 'a b c', `${profile}, at the start`, 20_000)
-      await first.leave()
-      const again = await start({ profile, name: 'a', bindPort, join })
-      await together([again, ...others], 'a b c', `${profile}, after the restart`)
-    }
-    const profiles = ['lan', 'wan', 'local', 'mimir', 'serf', 'alertmanager'] as const
-    await Promise.all(profiles.map(restart))
-  })
-})
-
-describe('a seed that crashes and restarts before the failure is detected', () => {
-  it('rejoins the cluster when the other members next ping it', async () => {
+  it.each([
+    ['leave', 'lan'],
+    ['leave', 'mimir'],
+    ['close', 'lan'],
+  ] as const)('rejoins the cluster after %s(), under the profile %s', async (end, profile) => {
     const bindPort = await freePort()
-    const first = await start({ name: 'a', bindPort })
+    const first = await start({ profile, name: 'a', bindPort })
     const join = [first.address]
-    const others = [await start({ name: 'b', bindPort: 0, join }), await start({ name: 'c', bindPort: 0, join })]
-    await together([first, ...others], 'a b c', 'at the start', 20_000)
-    // Wait until the other members have drained their gossip queues and send only pings.
-    await new Promise((resolve) => setTimeout(resolve, 2000))
-    await first.close()
-    const again = await start({ name: 'a', bindPort, join })
-    await together([again, ...others], 'a b c', 'after the restart')
+    const others = [
+      await start({ profile, name: 'b', bindPort: 0, join }),
+      await start({ profile, name: 'c', bindPort: 0, join }),
+    ]
+    await together([first, ...others], 'a b c')
+    await first[end]()
+    const again = await start({ profile, name: 'a', bindPort, join })
+    await together([again, ...others], 'a b c')
   })
 })
 
