@@ -30,6 +30,7 @@ const summaries: Readonly<Record<string, string>> = {
   replay: 'one run of the swarm again, from what it printed',
   mutants: 'injected bugs, which show that the invariants can fail',
   'cold-start': 'time, bytes and connections of whole nodes that start together',
+  'seed-recovery': 'time and dials until a member has found a seed that was missing',
   'simulator-speed': 'rate of the simulator, determinism, scale',
   'hang-detection': 'how soon a member that hangs is noticed (Lifeguard, table V)',
   'false-positives': 'false accusations and load (Lifeguard, tables IV and VI)',
