@@ -1,4 +1,5 @@
 /** The list of seeds to join, collected from strings, functions, files and custom providers. */
+import type { SeedList } from '@hearsay/membership/internal'
 import type { ProblemLogger } from '@hearsay/runtime'
 import { detached, guarded, messageOf, unlessAborted } from '@hearsay/runtime/internal'
 
@@ -57,11 +58,11 @@ interface Source {
   problem: string | undefined
 }
 
-/** Queries the seed providers and records the join outcome of each seed. */
-export class SeedList {
+/** Queries the seed providers. */
+export class ProvidedSeeds implements SeedList {
+  seeds: ReadonlySet<string>
   readonly #sources: readonly Source[]
   readonly #logger: ProblemLogger | undefined
-  readonly #outcomes = new Map<string, SeedStatus>()
 
   constructor(sources: readonly SeedSource[], logger: ProblemLogger | undefined) {
     this.#logger = logger
@@ -71,22 +72,19 @@ export class SeedList {
       const provider = typeof source === 'function' ? { name: source.name || 'a function', seeds: source } : source
       return { provider, seeds: new Set(), problem: undefined }
     })
+    this.seeds = this.#union()
   }
 
   get isEmpty(): boolean {
     return this.#sources.length === 0
   }
 
-  /**
-   * Returns the current seeds without duplicates. Never rejects: if a provider fails or is still pending when `signal`
-   * aborts, its previous seeds are used.
-   */
-  async ask(signal: AbortSignal): Promise<readonly string[]> {
+  /** If a provider fails or is still pending when `signal` aborts, its previous seeds are used. */
+  async refresh(signal: AbortSignal): Promise<void> {
     await Promise.all(this.#sources.map((source) => this.#queryProvider(source, signal)))
-    return this.#seeds()
+    this.seeds = this.#union()
   }
 
-  /** Calls `changed` when the seeds of a provider may have changed. */
   watch(changed: () => void, signal: AbortSignal): void {
     for (const { provider } of this.#sources)
       guarded(
@@ -100,26 +98,13 @@ export class SeedList {
       )
   }
 
-  /** Returns whether any provider listed a seed when it was last queried. */
-  has(seed: string): boolean {
-    return this.#sources.some(({ seeds }) => seeds.has(seed))
-  }
-
-  /** Records the join outcome of a seed. */
-  note(status: SeedStatus): void {
-    this.#outcomes.set(status.seed, status)
-  }
-
-  /** Returns the latest outcome of each seed, plus one entry for each provider that has no seeds. */
-  status(): readonly SeedStatus[] {
-    const seeds = this.#seeds().map((seed): SeedStatus => this.#outcomes.get(seed) ?? { seed, outcome: 'pending' })
-    const withoutSeeds = this.#sources
+  emptyProviders(): readonly SeedStatus[] {
+    return this.#sources
       .filter((source) => source.seeds.size === 0)
       .map(
         ({ provider: { name: seed }, problem: reason }): SeedStatus =>
           reason === undefined ? { seed, outcome: 'pending' } : { seed, outcome: 'failed', reason },
       )
-    return [...seeds, ...withoutSeeds]
   }
 
   async #queryProvider(source: Source, signal: AbortSignal): Promise<void> {
@@ -147,7 +132,7 @@ export class SeedList {
     }
   }
 
-  #seeds(): readonly string[] {
-    return [...new Set(this.#sources.flatMap(({ seeds }) => [...seeds]))]
+  #union(): ReadonlySet<string> {
+    return new Set(this.#sources.flatMap(({ seeds }) => [...seeds]))
   }
 }

@@ -150,7 +150,7 @@ describe.each([
     const replication = replicate(store, { memberlist, messaging })
     await cluster.finish(memberlist.start())
     await cluster.finish(Promise.allSettled([memberlist.join([stayer.memberlist.address])]))
-    await cluster.until(() => memberlist.isNameInUse, 30_000)
+    await cluster.until(() => memberlist.seeds.isNameInUse, 30_000)
     const events: string[] = []
     stayer.memberlist.on('member', ({ type }) => void events.push(type))
     await cluster.finish(replication.leave(), 100)

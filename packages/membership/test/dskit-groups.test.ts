@@ -15,7 +15,7 @@ function among(...statuses: MemberStatus[]): Bench {
 }
 
 function joins(bench: Bench, theirs: NodeState[], host = 9): boolean {
-  const [inquiry] = streams(bench.give({ kind: 'join', request: 1, addresses: [endpoint(host)], purpose: 'change' }))
+  const [inquiry] = streams(bench.give({ kind: 'join', request: 1, addresses: [endpoint(host)], purpose: 'round' }))
   expect(inquiry!.message).toMatchObject({ nodes: [] })
   return streams(bench.give({ kind: 'stream-reply', exchange: inquiry!.exchange, message: stateOf(theirs) })).length > 0
 }

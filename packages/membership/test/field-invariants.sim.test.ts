@@ -16,7 +16,6 @@ it("a state machine's invariants hold after every step", () => {
     fc.property(history, fc.nat(1000), (steps, seed) => {
       const bench = new Bench({ tuning: { ...tuning, rejoin: lan.rejoin }, seed })
       for (const [at, status] of (['alive', 'left', 'dead'] as const).entries()) bench.known(2 + at, status, 1)
-      bench.give({ kind: 'set-seeds', addresses: [peer] })
       for (const [at, each] of steps.entries()) {
         if (each.does === 'wait') bench.runTo(bench.now + each.ms)
         else bench.hear(peer, indirectPingFor(2, at))
@@ -59,10 +58,6 @@ it("a member's invariants hold during joins, partitions and crashes, in every cl
       expect(brokenInvariants(member, seen)).toEqual([])
       const [seed, other] = await world.cluster(['b', 'c'], network)
       seed!.acceptMembers({ answer: (_, hello) => hello, opened: () => {} })
-      member.rounds.add(
-        { isPeriodic: false, intervalMs: 50 },
-        { isJoined: () => true, run: async () => 'done', failed() {} },
-      )
       const calls: Promise<unknown>[] = []
       const perform = {
         join: () => member.join([seed!.address, other!.address]),

@@ -13,7 +13,6 @@ import { MAX_REFUTATION_FETCHES } from '../src/detection/missed-refutations.ts'
 import { MAX_URGENT_PROBES } from '../src/detection/probe-schedule.ts'
 import { MAX_SWEEP_TARGETS } from '../src/detection/probe-sweep.ts'
 import { KNOWN_RELAYS } from '../src/detection/relay-routes.ts'
-import { MAX_REJOIN_SEEDS } from '../src/joining/retries.ts'
 import { MAX_TOMBSTONES } from '../src/status/reaping.ts'
 import { MAX_ADDRESS_CHANGES } from '../src/status/takeover/address-changes.ts'
 import { MAX_DISPLACED_MEMBERS, MAX_PREDECESSORS } from '../src/status/takeover/successions.ts'
@@ -174,21 +173,8 @@ export const invariants: Readonly<Record<string, (f: Fields, it: Fields[string])
       [...f.byName].every(([name, { endpoint }]) => endpoint !== undefined || f.table.find(name) !== NO_PEER) &&
       ascends([...f.byName].map(([, { sinceMs }]) => sinceMs)),
   }),
-  Retries: (f) => ({
+  Rejoins: (f) => ({
     'there are no more successes than attempts': f.counts.successes <= f.counts.attempts,
-    'there are at most MAX_REJOIN_SEEDS, none is the local member, and each missing one has a next attempt':
-      f.seeds.size <= MAX_REJOIN_SEEDS &&
-      [...f.seeds].every(
-        ([address, seed]) =>
-          !f.context.isOwnEndpoint(address) && (seed.missingSinceMs === undefined || seed.nextAt !== NEVER),
-      ),
-  }),
-  JoinRounds: (f) => ({
-    '#waiting holds only series of #series':
-      [...f.series.values()].filter(({ heapNode }) => heapNode).length === f.waiting.size,
-  }),
-  RoundRunners: (f) => ({
-    '#early is empty once #send is set': !f.send || f.early.length === 0,
   }),
   PushPulls: (f) => ({
     'every exchange has an assigned number': areAssigned(f, f.exchanges),
@@ -255,12 +241,11 @@ export const invariants: Readonly<Record<string, (f: Fields, it: Fields[string])
   Machine: (f, it) => ({
     'between inputs, #liveCount is that of the table': f.liveCount === it.table.liveCount,
   }),
-  MemberSeeds: (f) => ({
-    'there are at most MAX_REMEMBERED_SEEDS': f.remembered.size <= MAX_REMEMBERED_SEEDS,
+  RememberedSeeds: (f) => ({
+    'there are at most MAX_REMEMBERED_SEEDS': f.rows.size <= MAX_REMEMBERED_SEEDS,
   }),
   SeedWarnings: (f) => ({
-    'no seed is both pending and reported, and the timer is set while any is pending':
-      [...f.pending.keys()].every((seed) => !f.reported.has(seed)) && (f.pending.size === 0 || f.disarm !== undefined),
+    'no seed is both pending and reported': [...f.pending.keys()].every((seed) => !f.reported.has(seed)),
   }),
   Streams: (f) => ({
     '#heldBytes is the total of #incoming, and at most MAX_UNFINISHED_REQUEST_BYTES':
@@ -292,7 +277,7 @@ export const invariants: Readonly<Record<string, (f: Fields, it: Fields[string])
 }
 
 /** Classes without a check here, through which the others are reached. */
-const owners = new Set(['Memberlist', 'Network', 'Object', 'Array'])
+const owners = new Set(['Seeds', 'SeedContacts', 'Memberlist', 'Network', 'Object', 'Array'])
 /** Fields that lead to the test's own objects, or to nothing but data. */
 const skipped = new Set([
   'settings',

@@ -123,7 +123,7 @@ it.each([
   const next = world.member('next', network, { transport: network.transport(address) })
   await world.finish(next.start())
   if (hasLeft) await world.finish(next.leave())
-  await world.finish(b.joinLast(new AbortController().signal))
+  await world.finish(b.seeds.joinLast(new AbortController().signal, false))
   expect(next.member('b')?.status).toBe(status)
 })
 
@@ -217,10 +217,11 @@ it('a seed is a loopback alias only if it leads to this member under an address 
   transport.listen = async (handler) => ({ ...(await listen(handler)), bound: '0.0.0.0:7946' })
   const loopbackAliases = () => ['10.0.0.1', '10.0.0.2']
   const system = { ...world.system(), loopbackAliases, hostAddresses: () => [...loopbackAliases(), '10.0.0.3'] }
-  const a = world.member('a', network, { transport, system })
+  const warn = vi.fn()
+  const a = world.member('a', network, { transport, system, logger: { debug() {}, info() {}, error() {}, warn } })
   const seeds = [endpoint(1), endpoint(2), endpoint(3), '10.0.0.2:7947']
   await world.finish(a.start().then(() => a.join(seeds)))
-  expect(seeds.filter((seed) => a.isLoopbackAlias(seed))).toEqual([endpoint(2)])
+  expect(warn.mock.calls.map(([, fields]) => fields)).toEqual([{ seed: endpoint(2), code: 'HEARSAY_SEED_ON_LOOPBACK' }])
 })
 
 it.each([

@@ -1,7 +1,7 @@
 // A member finds its cluster again through its seeds, whether or not it is alone, even if their names now resolve to
 // other addresses. Runs on virtual time with a resolver that counts lookups.
 import { describe, expect, it, vi } from 'vitest'
-import { lan, MAX_REMEMBERED_SEEDS } from '../src/contract/tuning.ts'
+import { lan, MAX_REMEMBERED_SEEDS, MAX_SEED_ADDRESSES } from '../src/contract/tuning.ts'
 import type { MemberlistOptions } from '../src/io/options.ts'
 import type { Memberlist } from '../src/node/memberlist.ts'
 import { brisk, World } from './virtual-world.ts'
@@ -166,6 +166,17 @@ describe('seed lookups', () => {
     asked.length = 0
     await world.pass(1300)
     expect(new Set(asked)).toEqual(new Set(seeds.slice(50)))
+  })
+
+  it('lead to retries of a bounded number of addresses, none of which is the local one', async () => {
+    const { world, a } = await alone()
+    const hosts = Array.from({ length: MAX_SEED_ADDRESSES + 50 }, (_, at) => `10.1.${at >> 8}.${at & 255}`)
+    world.names.set('many.internal', [host(a), ...hosts])
+    await world.finish(a.join(['many.internal']))
+    const dial = vi.spyOn(a.settings.transport, 'dial')
+    await world.pass(2000)
+    const dialled = new Set(dial.mock.calls.map(([address]) => address.split(':')[0]))
+    expect(dialled).toEqual(new Set(hosts.slice(0, MAX_SEED_ADDRESSES - 1)))
   })
 
   it('reject invalid seeds with a code', async () => {

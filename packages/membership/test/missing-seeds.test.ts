@@ -2,8 +2,9 @@
 import { describe, expect, it } from 'vitest'
 import { clockIncarnation } from '../src/contract/clock-incarnation.ts'
 import type { Tuning } from '../src/contract/tuning.ts'
-import { MAX_REJOIN_SEEDS, SOON_FOR_MS, SOON_MS } from '../src/joining/retries.ts'
-import { aliveOf, Bench, endpoint, quiet, seeded, stateOf, streams } from './harness.ts'
+import { SOON_FOR_MS, SOON_MS } from '../src/joining/retry-pause.ts'
+import { aliveOf, endpoint, quiet, seeded, stateOf, streams } from './harness.ts'
+import { SeedBench } from './seed-bench.ts'
 
 const peer = endpoint(99)
 const intervalMs = 30_000
@@ -14,19 +15,17 @@ const tuned = (changes: Partial<Tuning['rejoin']> = {}): Tuning => ({
 })
 
 /** Creates a member whose seeds are the endpoints of the given hosts. */
-function bench(hosts: readonly number[], tuning = tuned()): Bench {
-  const made = new Bench({ tuning, policy: { catchUp: false }, random: seeded(5) })
-  made.give({ kind: 'set-seeds', addresses: hosts.map(endpoint) })
+function bench(hosts: readonly number[], tuning = tuned()): SeedBench {
+  const made = new SeedBench({ tuning, policy: { catchUp: false }, random: seeded(5) })
+  made.setSeeds(hosts.map(endpoint))
   return made
 }
 
 /** Advances time to `untilMs`, failing every contact attempt, and returns the attempts. */
-function contacts(made: Bench, untilMs: number): { at: number; to: string }[] {
+function contacts(made: SeedBench, untilMs: number): { at: number; to: string }[] {
   const all: { at: number; to: string }[] = []
-  for (;;) {
-    const due = made.machine.nextDeadline()
-    if (!due || due.at > untilMs) break
-    made.runTo(due.at)
+  while (made.nextAt <= untilMs) {
+    made.runTo(made.nextAt)
     for (const { to, exchange, message } of streams(made.take())) {
       if (message.type !== 'push-pull') continue
       expect(message.join || [...message.nodes].length === 0).toBe(true)
@@ -77,9 +76,9 @@ describe('a missing seed', () => {
     ['a cluster with the same names elsewhere', [entry(7, 'n8'), entry(30, 'n7')], false],
     ['an older cluster', [entry(7, 'new'), entry(30, 'x', clockIncarnation(wallOffsetMs - 3_600_000))], false],
   ])('that was a member is checked before joining; with %s at its address, joined: $2', (_, nodes, isJoined) => {
-    const made = new Bench({ tuning: tuned(), policy: { catchUp: false }, wallOffsetMs: () => wallOffsetMs })
+    const made = new SeedBench({ tuning: tuned(), policy: { catchUp: false }, wallOffsetMs: () => wallOffsetMs })
     made.hear(peer, aliveOf(8, 1), aliveOf(7, 1))
-    made.give({ kind: 'set-seeds', addresses: [endpoint(7)] })
+    made.setSeeds([endpoint(7)])
     made.hear(peer, { type: 'dead', incarnation: 1, node: 'n7', from: 'n7' })
     made.runTo(SOON_MS)
     const [inquiry] = streams(made.take())
@@ -109,7 +108,7 @@ describe('a missing seed', () => {
   it('that still responds just after its leave is contacted again soon, so that its successor is found', () => {
     const made = bench([7])
     made.hear(peer, aliveOf(7, 1))
-    made.give({ kind: 'set-seeds', addresses: [endpoint(7)] })
+    made.setSeeds([endpoint(7)])
     made.runTo(100)
     made.hear(peer, { type: 'dead', incarnation: 1, node: 'n7', from: 'n7' })
     made.runTo(100 + SOON_MS)
@@ -125,19 +124,11 @@ describe('a missing seed', () => {
     expect(streams(made.take())).toHaveLength(1)
   })
 
-  it('is not contacted when it is the local member, after a local leave, or with an interval of 0', () => {
+  it('is not contacted after a local leave, or with an interval of 0', () => {
     const gone = bench([7])
     gone.give({ kind: 'leave', request: 1, timeoutMs: 10 })
-    for (const made of [bench([1]), gone, bench([7], tuned({ intervalMs: 0 }))])
-      expect(contacts(made, 100_000)).toEqual([])
+    for (const made of [gone, bench([7], tuned({ intervalMs: 0 }))]) expect(contacts(made, 100_000)).toEqual([])
     gone.give({ kind: 'rejoin', request: 2 })
     expect(contacts(gone, 110_000).length).toBeGreaterThan(3)
-  })
-
-  it('is ignored beyond the maximum number of seed addresses', () => {
-    const made = bench([])
-    const addresses = Array.from({ length: MAX_REJOIN_SEEDS + 50 }, (_, at) => `10.1.${at >> 8}.${at & 255}:1`)
-    made.give({ kind: 'set-seeds', addresses })
-    expect(new Set(contacts(made, 100_000).map(({ to }) => to))).toEqual(new Set(addresses.slice(0, MAX_REJOIN_SEEDS)))
   })
 })

@@ -4,19 +4,9 @@ import type { NodeState } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/contract/inputs-effects.ts'
 import { type MemberStatus, StateNumber } from '../src/contract/members.ts'
-import { SOON_FOR_MS, SOON_MS } from '../src/joining/retries.ts'
-import {
-  aliveOf,
-  Bench,
-  type BenchOptions,
-  endpoint,
-  entryOf,
-  HEARSAY,
-  quiet,
-  range,
-  stateOf,
-  streams,
-} from './harness.ts'
+import { SOON_FOR_MS, SOON_MS } from '../src/joining/retry-pause.ts'
+import { aliveOf, type BenchOptions, endpoint, entryOf, HEARSAY, quiet, range, stateOf, streams } from './harness.ts'
+import { SeedBench } from './seed-bench.ts'
 
 const seed = endpoint(7)
 const successor = entryOf(7, HEARSAY, { name: 'new' })
@@ -25,23 +15,30 @@ const stranger = entryOf(30, 1)
 const tuning = { ...quiet, probe: { ...quiet.probe, intervalMs: 1e12 } }
 
 /** Creates a member that knows its only seed n7 and the alive member n8. */
-function create(status: MemberStatus, incarnation = HEARSAY, options: BenchOptions = {}): Bench {
+function create(status: MemberStatus, incarnation = HEARSAY, options: BenchOptions = {}): SeedBench {
   const wallOffsetMs = () => startedAtMs(HEARSAY)!
-  const bench = new Bench({ tuning, policy: { catchUp: false, verifiedDeaths: false }, wallOffsetMs, ...options })
+  const bench = new SeedBench({ tuning, policy: { catchUp: false, verifiedDeaths: false }, wallOffsetMs, ...options })
   bench.known(8, 'alive', HEARSAY)
-  bench.give({ kind: 'set-seeds', addresses: [seed] })
+  bench.setSeeds([seed])
   bench.known(7, 'alive', incarnation)
   bench.runTo(0)
   if (status !== 'alive') bench.known(7, status, incarnation)
   return bench
 }
 
-const search = (bench: Bench, name = 'n7') => bench.give({ kind: 'handshake-ignored', name })
-const lastJoin = (bench: Bench, address = seed) =>
-  bench.give({ kind: 'join', request: 1, addresses: [address], purpose: 'last' })
+function search(bench: SeedBench, address = seed): readonly Effect[] {
+  bench.take()
+  bench.addresses.findSuccessor(address, bench.now)
+  return bench.take()
+}
+
+function lastJoin(bench: SeedBench): readonly Effect[] {
+  const history = bench.addresses.justLost(bench.now).get(seed)
+  return bench.give({ kind: 'join', request: 1, addresses: [seed], purpose: 'last', history })
+}
 
 /** Answers an inquiry with a member list, and returns whether a join follows. */
-function joins(bench: Bench, inquiry: readonly Effect[], nodes: NodeState[]): boolean {
+function joins(bench: SeedBench, inquiry: readonly Effect[], nodes: NodeState[]): boolean {
   const { exchange } = streams(inquiry)[0]!
   const next = streams(bench.give({ kind: 'stream-reply', exchange, message: stateOf(nodes) }))
   return next.some(({ message }) => message.type === 'push-pull' && message.join)
@@ -77,8 +74,7 @@ describe.each([
 
 describe('the search for a successor', () => {
   it.each<[string, () => readonly Effect[]]>([
-    ['for an unknown name', () => search(create('alive'), 'unknown')],
-    ['for a member that is not a seed', () => search(create('alive'), 'n8')],
+    ['for a member that is not a seed', () => search(create('alive'), endpoint(8))],
     ['for a seed that has left', () => search(create('left'))],
     ['for a Go seed', () => search(create('alive', 1))],
     [
@@ -116,7 +112,7 @@ describe('the search for a successor', () => {
       const inquiries = streams(bench.take())
       for (const inquiry of inquiries) joins(bench, [inquiry], [])
       // Refreshing the seeds must not bring the next search forward.
-      bench.give({ kind: 'set-seeds', addresses: [seed] })
+      bench.setSeeds([seed])
       return inquiries.length
     })
     expect(counts).toEqual(expected)
@@ -134,12 +130,7 @@ describe('the last join before a leave', () => {
     const bench = create(status, incarnation)
     bench.runTo(0)
     bench.now = now
-    expect(bench.machine.hasLostSeed(now)).toBe(result === 'contacts')
-    expect(streams(lastJoin(bench))).toHaveLength(result === 'contacts' ? 1 : 0)
-  })
-
-  it('skips an address that is not a seed', () => {
-    expect(streams(lastJoin(create('left'), endpoint(30)))).toEqual([])
+    expect([...bench.addresses.justLost(now).keys()]).toEqual(result === 'contacts' ? [seed] : [])
   })
 
   it.each([
@@ -147,8 +138,8 @@ describe('the last join before a leave', () => {
     ['unknown', 30, true],
   ])('is needed only without a live seed: the other is %s', (_, host, isNeeded) => {
     const bench = create('left')
-    bench.give({ kind: 'set-seeds', addresses: [seed, endpoint(host)] })
-    expect(bench.machine.hasLostSeed(0)).toBe(isNeeded)
+    bench.setSeeds([seed, endpoint(host)])
+    expect(bench.addresses.justLost(0).has(seed)).toBe(isNeeded)
   })
 
   it.each<[string, string, NodeState]>([

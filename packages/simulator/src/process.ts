@@ -17,6 +17,7 @@ import { Fifo } from '@hearsay/runtime/internal'
 import type { StreamMessage } from '@hearsay/wire'
 import { type InboundStream, PacketFlight, type Port } from './network.ts'
 import type { NodeProcess, SimNode } from './node.ts'
+import { SeedRetries } from './seed-retries.ts'
 import { type Initiator, type StreamGround, Streams } from './streams.ts'
 import { effectRecord, inputRecord, packetRecord, type Trace } from './trace.ts'
 import { type Clock, type Task, TICKS_PER_MS, type World } from './world.ts'
@@ -38,6 +39,7 @@ export interface LifeOptions {
   /** Creates the process's state machine. Called at the end of the constructor. */
   readonly machine: (life: Life) => Machine
   readonly probeTimeoutMs: number
+  readonly rejoinIntervalMs: number
   /** Whether to read pending input before suspecting a member or declaring it dead. */
   readonly drainsBeforeVerdicts: boolean
   readonly onEffect: ((effect: Effect) => void) | undefined
@@ -54,7 +56,7 @@ interface Parcel {
 const PACKETS_PER_ROUND = 32
 
 /** The input kinds that belong to the startup of a process. */
-const beginnings: ReadonlySet<Input['kind']> = new Set(['start', 'set-seeds', 'join'])
+const beginnings: ReadonlySet<Input['kind']> = new Set(['start', 'join'])
 
 const rethrow = (error: unknown): void => {
   throw error
@@ -78,6 +80,8 @@ export class Life implements DrivenMachine, MembershipHost, NodeProcess, Initiat
   readonly #stage: Stage
   #clock: Clock
   readonly #onEffect: ((effect: Effect) => void) | undefined
+  readonly #rejoinIntervalMs: number
+  #seeds: SeedRetries | undefined
   /** The driver's single timer: whether it is armed, and its due time on the process clock and in world time. */
   #isArmed = false
   #timerAt = 0
@@ -103,7 +107,9 @@ export class Life implements DrivenMachine, MembershipHost, NodeProcess, Initiat
     else if (this.isRunning) callback()
   }
 
-  constructor({ stage, node, clock, port, machine, probeTimeoutMs, drainsBeforeVerdicts, onEffect }: LifeOptions) {
+  constructor(options: LifeOptions) {
+    const { stage, node, clock, port, machine, probeTimeoutMs, drainsBeforeVerdicts, onEffect } = options
+    this.#rejoinIntervalMs = options.rejoinIntervalMs
     this.#stage = stage
     this.node = node
     this.#clock = clock
@@ -118,6 +124,16 @@ export class Life implements DrivenMachine, MembershipHost, NodeProcess, Initiat
 
   get endpoint(): string {
     return this.port.endpoint
+  }
+
+  setSeeds(addresses: readonly string[]): void {
+    const random = this.#stage.world.random('seeds', this.node.index, this.node.life)
+    this.#seeds ??= new SeedRetries(this, this.#rejoinIntervalMs, random)
+    this.#seeds.set(addresses.filter((address) => address !== this.endpoint))
+  }
+
+  submit(input: Input): void {
+    this.turn.input(input)
   }
 
   // Implementation of `DrivenMachine`.
@@ -203,6 +219,7 @@ export class Life implements DrivenMachine, MembershipHost, NodeProcess, Initiat
       effectRecord(trace, effect)
       if (effect.kind === 'open-stream') this.streams.open(effect)
       else if (effect.kind === 'close-stream') this.streams.close(effect.exchange, effect.reply)
+      this.#seeds?.observe(effect)
     }
     this.#onEffect?.(effect)
   }

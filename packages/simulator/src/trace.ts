@@ -97,7 +97,6 @@ function contentRecord(trace: Trace, input: Input): void {
     case 'lag':
       return trace.number(Math.round(input.lagMs * 1024))
     case 'join':
-    case 'set-seeds':
       return trace.add(...input.addresses)
     case 'leave':
       return trace.text(`${input.timeoutMs}`)

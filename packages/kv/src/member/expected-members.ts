@@ -47,7 +47,7 @@ export class ExpectedMembers {
 
   /** Whether this member has seeds, is not one of them, and has never been in a cluster. */
   get isUnjoined(): boolean {
-    return !this.#hasHadPeer && this.#memberlist.hasOnlyOtherSeeds && this.#isAlone
+    return !this.#hasHadPeer && this.#memberlist.seeds.areAllOthers && this.#isAlone
   }
 
   /**
@@ -75,7 +75,7 @@ export class ExpectedMembers {
   haveExited(peers: readonly Peer[]): boolean | undefined {
     const { writeCount, writesAtLastLeave } = this.#link
     // A member that is not one of its seeds wrote for others. If one of them has left since, the cluster is stopping.
-    const isJob = this.#memberlist.hasOnlyOtherSeeds && writesAtLastLeave !== writeCount
+    const isJob = this.#memberlist.seeds.areAllOthers && writesAtLastLeave !== writeCount
     if (peers.some(({ isHearsay }) => isJob || !isHearsay)) return false
     const results = peers.map(({ address }) => this.#refuses(address))
     return results.includes(false) ? false : results.includes(undefined) ? undefined : true

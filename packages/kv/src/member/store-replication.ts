@@ -105,7 +105,6 @@ export class StoreReplication implements Replication {
     this.#delegate = store.delegate()
     this.#expected = new ExpectedMembers(memberlist, store.link)
     if (node?.replication !== 'none') this.#attach()
-    if (!node) memberlist.skipSilentSeeds()
     store.useLimits(this.#support)
     store.member = this.#support.member
     store.shutdown = memberlist.shutdown

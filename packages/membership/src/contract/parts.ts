@@ -7,7 +7,8 @@ import type { IncarnationStore } from './incarnation-store.ts'
 import type { MemberProblem } from './problems.ts'
 
 export interface Parts {
-  seeds?: SeedsPart
+  /** Set by a `SeedJoiner`. */
+  seeds?: { stop(): void }
   messaging?: MessagingPart
   store?: StorePart
   rings?: RingsPart
@@ -19,13 +20,7 @@ export interface SeedStatus {
   readonly seed: string
   readonly outcome: 'pending' | 'joined' | 'failed'
   readonly reason?: string
-}
-
-export interface SeedsPart {
-  readonly joined: boolean
-  readonly isNameInUse: boolean
-  status(): readonly SeedStatus[]
-  stop(): void
+  readonly code?: 'NAME_IN_USE'
 }
 
 interface Part {

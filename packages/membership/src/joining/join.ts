@@ -55,6 +55,12 @@ export function join(
   for (let started = 0; started < JOIN_CONCURRENCY; started++) next()
 }
 
+export function outcomeOf(address: string, end: ExchangeEnd, reachedSelf: boolean): SeedOutcome {
+  if (end.ok) return { address, ok: true, confirmed: end.sawUs }
+  const { reason, isRejected } = end
+  return { address, ok: false, reason, ...(reachedSelf && { reachedSelf }), ...(isRejected && { isRejected }) }
+}
+
 /**
  * Maximum number of connections in one join through an address that lead back to the local member. A load balancer that
  * picks one of two members at random does that so many times in a row in one of a million joins.
@@ -79,17 +85,7 @@ function contact(
 ): void {
   const { name } = context.self
   let selfConnections = 0
-  const settle = (end: ExchangeEnd): void => {
-    if (end.ok) done({ address: to, ok: true, confirmed: end.sawUs })
-    else
-      done({
-        address: to,
-        ok: false,
-        reason: end.reason,
-        ...(selfConnections > 0 && { reachedSelf: true }),
-        ...(end.isRejected && { isRejected: true }),
-      })
-  }
+  const settle = (end: ExchangeEnd): void => done(outcomeOf(to, end, selfConnections > 0))
   const exchange = (membersOnly: boolean, onEnd: (end: ExchangeEnd) => void, seen?: PushPull): void => {
     const unlessSelf = (end: ExchangeEnd): void => {
       const triesAgain = !end.ok && end.reachedSelf && ++selfConnections < MAX_SELF_CONNECTIONS

@@ -2,14 +2,13 @@
  * `Memberlist`, the local cluster member: runs the state machine and connects it to the network and the application.
  */
 
-import { ThrottledLogger } from '@hearsay/runtime'
 import { droppable, hasMethods, pause, uuid } from '@hearsay/runtime/internal'
 import type { Listening, PortRange } from '@hearsay/transport'
 import { type Encryption, type Keyring, parseAddress } from '@hearsay/wire'
 import { MAX_STREAM_USER_BYTES, mappedIp } from '@hearsay/wire/internal'
 import type { BroadcastEnd } from '../contract/broadcast.ts'
 import { clockIncarnation } from '../contract/clock-incarnation.ts'
-import type { Effect, Input, JoinPurpose, SeedOutcome } from '../contract/inputs-effects.ts'
+import type { Effect, Input, JoinCommand, SeedOutcome } from '../contract/inputs-effects.ts'
 import type { Member } from '../contract/members.ts'
 import type { Parts } from '../contract/parts.ts'
 import { extendsHeardSuspicions } from '../contract/policy.ts'
@@ -42,11 +41,9 @@ import { Network } from '../io/network.ts'
 import { checkOptions, MemberlistConfigError, type MemberlistInit, type MemberlistSettings } from '../io/options.ts'
 import type { StateTransferStatus } from '../io/state-transfers.ts'
 import { Machine } from '../machine/machine.ts'
-import type { JoinedSeed, JoinResult, SilentAddresses } from '../seeds/join-seeds.ts'
-import { MemberSeeds } from '../seeds/member-seeds.ts'
-import { RoundRunners } from '../seeds/round-runners.ts'
-import { SeedWarnings } from '../seeds/seed-warnings.ts'
-import { invalidSeeds, refusedSeeds } from '../seeds/resolve-seed.ts'
+import type { JoinResult } from '../seeds/join-seeds.ts'
+import { invalidSeeds } from '../seeds/resolve-seed.ts'
+import { Seeds } from '../seeds/seeds.ts'
 import { ownEndpoints } from '../status/local-member.ts'
 import {
   assertHooks,
@@ -103,32 +100,24 @@ function startSeeds(join: unknown): readonly string[] {
 const SIGNAL_OPTION = ['signal']
 const WAIT_OPTIONS = ['timeoutMs', 'signal']
 const SEND_OPTIONS = ['reliable', 'signal']
-const INTERNAL_JOIN_OPTIONS = ['isAutomatic', 'isRetry', 'isStartup', 'isReported', 'areEnough']
 
 /**
  * One member of a cluster. Construct it and its parts, then call `start({ join })`. To shut down, call
  * `leave` and then `close`, or declare it with `await using`.
  */
 export class Memberlist {
-  /** @internal Minimum time between retries of a seed. Set it before `join`. */
-  minSeedPauseMs = 0
-  /** @internal Whether this member was given seeds, even if a provider has listed none so far. */
-  hasSeeds = false
-  /** @internal The results of the application's latest join. */
-  latestJoin: readonly JoinedSeed[] = []
+  /** @internal */
+  readonly seeds: Seeds
   /** @internal */
   readonly parts: Parts = {}
   /** @internal */
   readonly shutdown: Shutdown
   /** @internal Whether `start` is in progress. */
   isStarting = false
-  /** @internal Those who perform join rounds register here. The state machine decides when one is due. */
-  readonly rounds = new RoundRunners()
   #view: NodeView | undefined
   #bootId: string | undefined
   #hasBegun = false
   #hasLoadedState = false
-  #isSeed = false
   readonly #settings: MemberlistSettings
   readonly #counters = new Counters()
   readonly #input = (input: Input): void => this.#driver?.input(input)
@@ -138,12 +127,10 @@ export class Memberlist {
   readonly #listeners: EventListeners
   #incarnations: IncarnationKeeper | undefined
   readonly #mergeDecisions: MergeDecisions
-  readonly #seedWarnings: SeedWarnings
   #isConnected: (member: string) => boolean = () => false
   #machine: Machine | undefined
   #driver: MembershipDriver | undefined
   #listening: Listening | undefined
-  #seeds: MemberSeeds | undefined
   #problems: MemberProblems | undefined
   /**
    * Whether this member listens on the transport. A transport passed to two members is closed only by the one that
@@ -152,8 +139,6 @@ export class Memberlist {
   #ownsTransport = false
   #onDeclaredDead: ((by: string, incarnation: number) => void) | undefined
   #resumedAtMs = Number.NEGATIVE_INFINITY
-  #areEnoughSeeds: SilentAddresses['areEnough'] | undefined
-  #hasMetNameHolder = false
   #starting: Promise<void> | undefined
   #closing: Promise<void> | undefined
 
@@ -167,24 +152,18 @@ export class Memberlist {
       announce: (timeoutMs) => this.#announceLeave({ timeoutMs }),
       close: () => (this.#closing = this.#close()),
     })
-    const joinWarnings = new ThrottledLogger(system, settings.logger)
-    this.#seedWarnings = new SeedWarnings({
-      timers: system,
-      isSettled: () => this.hasJoined,
-      info: (message, fields) => settings.logger?.info(message, fields),
-      warn: (message, fields) => joinWarnings.warn(fields.seed, message, fields),
-    })
     this.#network = new Network(settings, counters, (input) => {
       if (input.kind === 'stream-request') this.#problems?.advertised.connectedFrom(input.from)
       this.#input(input)
     })
+    this.seeds = new Seeds(this)
     this.#listeners = new EventListeners(settings, counters, () => this.#machine?.recordCount ?? 1)
     this.#network.isMemberAt = (address) => livePeerAt(this.#machine?.table, address) !== undefined
     this.#connections = new Connections(this.#network, () => this.#running(), this.#listeners.failed, policy)
     this.#connections.onData = (name) => {
       if (extendsHeardSuspicions(policy) && this.#machine?.hasSuspects) this.#input({ kind: 'heard', name })
     }
-    this.#connections.onIgnored = (name) => this.#input({ kind: 'handshake-ignored', name })
+    this.#connections.onIgnored = (name) => this.seeds.findSuccessor(this.member(name)?.address)
     this.#mergeDecisions = new MergeDecisions({
       delegates: this.#listeners.delegates,
       counters,
@@ -258,9 +237,7 @@ export class Memberlist {
   }
 
   async #joinAtStart(seeds: readonly string[] | SeedSource): Promise<void> {
-    // The internal option keeps `join` from running the steps of the start itself.
-    const failure =
-      'joinFirst' in seeds ? await seeds.joinFirst() : void (await this.join(seeds, { isReported: false }))
+    const failure = await ('joinFirst' in seeds ? seeds.joinFirst() : this.seeds.startWith(seeds))
     if (this.#settings.routing) this.#settings.routing.hasJoined = true
     if (failure) throw new MemberlistError(failure.code, failure.message, { cause: failure })
   }
@@ -294,11 +271,6 @@ export class Memberlist {
     return storeSupport(this.#settings)
   }
 
-  /** @internal Whether this member has not joined, because another live member has its name. */
-  get isNameInUse(): boolean {
-    return this.#hasMetNameHolder && !this.hasJoined
-  }
-
   /** @internal Probes the named members immediately, and suspects those that do not respond. */
   probeMembers(names: readonly string[]): void {
     this.#input({ kind: 'check-members', names })
@@ -329,7 +301,7 @@ export class Memberlist {
   stateTransfers(): readonly StateTransferStatus[] {
     const { system, tuning } = this.#settings
     return this.#network.streams.transfers.statuses(system.now(), tuning.streamTimeoutMs, ({ peer, isInbound }) =>
-      isInbound ? (this.#machine?.memberCount() ?? 1) > 1 : this.#seeds?.isLive(peer) === true,
+      isInbound ? (this.#machine?.memberCount() ?? 1) > 1 : livePeerAt(this.#machine?.table, peer) !== undefined,
     )
   }
 
@@ -450,65 +422,19 @@ export class Memberlist {
    * Rejects with `LEFT`, `CLOSED`, or `ABORTED` if the signal aborts before the first reply. Rejects with
    * `CONFIG_INVALID` if a seed is beyond loopback and no option says who may join.
    */
-  join(
-    seeds: readonly string[],
-    options: SignalOption & {
-      /** @internal Set for a background join, which must not connect groups of dskit members that should stay apart. */
-      readonly isAutomatic?: boolean
-      /** @internal Set for a background join that merely repeats an earlier one. */
-      readonly isRetry?: boolean
-      /** @internal Set for a node's first join, which skips known members once `areEnough` holds. */
-      readonly isStartup?: boolean
-      /** @internal Set for every join after a node's start. */
-      readonly isBackground?: boolean
-      /** @internal Set if the caller logs the seeds that fail. */
-      readonly isReported?: boolean
-      /** @internal Whether the join may end without the addresses that accept no connection. */
-      readonly areEnough?: SilentAddresses['areEnough']
-    } = {},
-  ): Promise<JoinResult> {
-    return this.#call(async () => {
-      const isByApplication = !INTERNAL_JOIN_OPTIONS.some((name) => name in Object(options))
-      if (isByApplication) this.#checked('join()', options, SIGNAL_OPTION)
-      const wasAlone = isByApplication && this.#isAlone
-      const purpose = options.isRetry ? 'retry' : options.isAutomatic ? 'change' : undefined
-      const { signal, areEnough = this.#areEnoughSeeds } = options
-      // In the background, one refused seed must not keep the others from being joined.
-      const problems = options.isBackground ? [] : refusedSeeds(this.#network.admission, 'join', seedList(seeds))
-      if (problems.length > 0) throw new MemberlistConfigError(problems)
-      const joining = this.#seeds!.join(seedList(seeds), signal, purpose, areEnough, options.isStartup)
-      this.hasSeeds ||= seedList(seeds).length > 0
-      const result = await this.#calls.during(joining)
-      this.#isSeed ||= result.includesSelf === true || result.seeds.some((each) => !each.ok && each.reachedSelf)
-      const isReported = options.isReported || this.#settings.isPartOfNode
-      if (!isReported && !signal?.aborted && !this.hasJoined && result.joinedCount === 0)
-        // A name conflict has a warning of its own.
-        for (const seed of result.seeds)
-          if (!seed.ok && !seed.isSelf && seed.nameHolder === undefined) this.#seedWarnings.failed(seed)
-      if (!options.isReported && result.seeds.length > 0) this.latestJoin = result.seeds
+  join(seeds: readonly string[], options: SignalOption = {}): Promise<JoinResult> {
+    return this.#call(async (machine) => {
+      const { signal } = this.#checked('join()', options, SIGNAL_OPTION)
+      const wasAlone = machine.peerNames().length === 0
+      const result = await this.#calls.during(this.seeds.join(seedList(seeds), signal, this.parts.store !== undefined))
       if (wasAlone) await this.#becomeReady(signal)
       return result
     })
   }
 
-  /** @internal Whether this member has seeds, none of which has led to itself, so that it belongs to their cluster. */
-  get hasOnlyOtherSeeds(): boolean {
-    return this.hasSeeds && !this.#isSeed
-  }
-
-  /** @internal Lets a successful `join` end without the addresses that accept no connection, such as stale ones. */
-  skipSilentSeeds(): void {
-    this.#areEnoughSeeds = (outcomes) => outcomes.some(({ ok }) => ok) || (this.hasJoined && this.members().length > 1)
-  }
-
-  /** @internal Tries the seeds once more if this member has lost all of them, or all its peers. */
-  joinLast(signal: AbortSignal, evenIfNeverJoined = false): Promise<void> {
-    return this.#seeds?.joinLast(signal, evenIfNeverJoined) ?? Promise.resolve()
-  }
-
   /** Returns whether a seed from an earlier join resolves to at least one other live member. */
   isSeedAlive(seed: string): boolean {
-    return this.#seeds?.isSeedAlive(seed) ?? false
+    return this.seeds.isSeedAlive(seed)
   }
 
   /**
@@ -516,22 +442,17 @@ export class Memberlist {
    * retry may have succeeded since, or the seed may have joined this member.
    */
   hasJoinedSeed(seed: string): boolean {
-    return this.#seeds?.hasJoinedSeed(seed) ?? false
+    return this.seeds.hasJoinedSeed(seed)
   }
 
   /** @internal Whether this member has received the state of another one, and no other address may have its name. */
-  get hasJoined(): boolean {
-    return this.#machine?.hasJoined ?? false
+  get hasMerged(): boolean {
+    return this.#machine?.hasMerged ?? false
   }
 
   /** @internal Whether a member has answered a join, and its application state has yet to arrive. */
   get isFetchingState(): boolean {
     return this.#machine !== undefined && (this.#machine.isFetchingState || this.#network.streams.isReceivingState)
-  }
-
-  /** @internal Whether a seed leads to this member through a loopback alias that it does not advertise. */
-  isLoopbackAlias(seed: string): boolean {
-    return this.#seeds?.isLoopbackAlias(seed) ?? false
   }
 
   /** @internal Whether a member has returned at a new address, and is not listed until its old one has been checked. */
@@ -554,7 +475,8 @@ export class Memberlist {
       const { signal } = this.#checked('exchangeWith()', options, SIGNAL_OPTION)
       const member = this.member(name)
       const isLive = member?.status === 'alive' || member?.status === 'suspect'
-      return isLive && (await this.#contact(member.address, signal)).ok
+      if (!isLive || this.#problems!.advertised.isOutOfReachFrom(member.address)) return false
+      return (await this.#contact(member.address, signal)).ok
     })
   }
 
@@ -928,25 +850,22 @@ export class Memberlist {
     this.#problems = new MemberProblems(this.#settings, machine, listening.advertised)
     const { advertised } = this.#problems
     const isOwnEndpoint = ownEndpoints(listening, system.hostAddresses)
-    const seedRefusal = (address: string): string | undefined => {
-      const reason = network.admission.seedRefusal(address)
-      return reason && !isOwnEndpoint(address) ? reason : undefined
-    }
-    this.#seeds = new MemberSeeds(this.#settings, this.#counters, {
+    this.seeds.connect({
       machine,
       listening,
       streams: network.streams,
+      admission: network.admission,
+      counters: this.#counters,
       input: this.#input,
-      contact: (address, signal, purpose) => {
-        const reason = seedRefusal(address)
-        return reason
-          ? Promise.resolve({ address, ok: false, reason, isRejected: true })
-          : this.#contact(address, signal, purpose)
-      },
+      join: (address, signal, reason) => this.#contact(address, signal, reason),
       ping: (name, signal) => this.ping(name, { signal }),
-      isOutOfReachFrom: (address) => seedRefusal(address) !== undefined || advertised.isOutOfReachFrom(address),
+      exclusionOf: (address) => {
+        const refusal = network.admission.seedRefusal(address)
+        if (refusal && !isOwnEndpoint(address)) return refusal
+        const isOutOfReach = advertised.isOutOfReachFrom(address)
+        return isOutOfReach ? `${address} was not contacted: ${advertised.loopbackProblem}` : undefined
+      },
       needsState: () => this.#listeners.delegates.needsState(),
-      minSeedPauseMs: () => this.minSeedPauseMs,
     })
     const host = {
       perform: (effect: Effect) => this.#perform(effect),
@@ -976,7 +895,6 @@ export class Memberlist {
       waitingPackets,
     })
     this.#input({ kind: 'start' })
-    this.rounds.open(this.#input)
     this.#incarnations?.follow(() => machine.self.incarnation)
     this.#listeners.notifications.open()
   }
@@ -1020,10 +938,6 @@ export class Memberlist {
 
   readonly #tagged = withTags((meta) => this.#settings.decodeTags(meta))
 
-  get #isAlone(): boolean {
-    return this.members().every(({ isSelf, status }) => isSelf || status === 'dead' || status === 'left')
-  }
-
   get #receiver(): Receiver {
     return this.#settings.isPartOfNode ? 'node' : 'memberlist'
   }
@@ -1034,19 +948,13 @@ export class Memberlist {
     return options
   }
 
-  async #contact(address: string, signal?: AbortSignal, purpose?: JoinPurpose): Promise<SeedOutcome> {
+  async #contact(
+    address: string,
+    signal: AbortSignal | undefined,
+    reason: Partial<JoinCommand> = {},
+  ): Promise<SeedOutcome> {
     this.#running()
-    const { advertised } = this.#problems!
-    if (advertised.isOutOfReachFrom(address))
-      return {
-        address,
-        ok: false,
-        reason: `${address} was not contacted: ${advertised.loopbackProblem}`,
-        isRejected: true,
-      }
-    const outcome = (await this.#calls.ask({ kind: 'join', addresses: [address], purpose }, signal)).seeds[0]!
-    this.#hasMetNameHolder ||= !outcome.ok && outcome.nameHolder !== undefined
-    return outcome
+    return (await this.#calls.ask({ ...reason, kind: 'join', addresses: [address] }, signal)).seeds[0]!
   }
 
   /** Rejects a payload that the receivers would take for a change of the store. */
@@ -1061,14 +969,11 @@ export class Memberlist {
   async #close(): Promise<void> {
     // Closing during startup must not turn the failed start into an unhandled rejection.
     if (this.#starting) droppable(this.#starting)
-    this.#seedWarnings.stop(!this.hasJoined && !this.#isSeed)
     this.#input({ kind: 'stop' })
     this.#driver?.stop()
     this.#network.streams.stop()
     this.#connections.stop()
-    // A starting member has no seeds yet, but its transport may be looking them up to choose the advertised address.
-    if (this.#seeds) this.#seeds.stop()
-    else this.#settings.system.resolver.cancel?.()
+    this.seeds.close()
     this.#mergeDecisions.stop()
     // Flush notifications first, because calls that already have an outcome are queued after them.
     this.#listeners.end()
@@ -1087,6 +992,7 @@ export class Memberlist {
         return this.#network.streams.close(effect)
       case 'event':
         this.#problems?.memberEvent(effect.event)
+        this.seeds.wake()
         return this.#listeners.event({ ...effect.event, member: this.#tagged(effect.event.member) })
       case 'clusters-merged':
         return this.#listeners.clustersMerged(effect.other)
@@ -1094,11 +1000,6 @@ export class Memberlist {
         return this.#listeners.notifications.afterQueued(() => this.#onDeclaredDead?.(effect.by, effect.incarnation))
       case 'reach':
         return this.#problems?.advertised.changed(effect.reach)
-      case 'look-up-seeds':
-        return this.#seeds?.lookUp(effect.onlyMissing)
-      case 'join-round':
-      case 'join-failed':
-        return this.rounds.perform(effect)
       case 'rejoin-declined':
         return this.#problems?.rejoinDeclined(effect)
       case 'name-in-use':

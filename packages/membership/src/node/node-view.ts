@@ -1,13 +1,12 @@
 /** A member in the shape of a node. `createNode` returns one, and the packages that take a node get one. */
 import type { ProblemLogger } from '@hearsay/runtime'
-import { startedAtMs } from '@hearsay/runtime/internal'
 import type { Keyring } from '@hearsay/wire'
 import type { Parts, SeedStatus } from '../contract/parts.ts'
 import type { MemberProblem } from '../contract/problems.ts'
 import type { TaggedMember, TaggedMemberEvent } from '../io/member-tags.ts'
 import type { MemberlistMetrics } from '../io/metrics.ts'
 import type { MemberlistSettings } from '../io/options.ts'
-import type { JoinedSeed } from '../seeds/join-seeds.ts'
+import type { Seeds } from '../seeds/seeds.ts'
 
 interface SignalOption {
   readonly signal?: AbortSignal | undefined
@@ -24,12 +23,7 @@ interface Memberlist {
   readonly parts: Parts
   readonly isStarting: boolean
   readonly shutdown: { readonly isLeaving: boolean }
-  readonly latestJoin: readonly JoinedSeed[]
-  readonly hasSeeds: boolean
-  readonly hasOnlyOtherSeeds: boolean
-  readonly hasJoined: boolean
-  readonly isFetchingState: boolean
-  hasJoinedSeed(seed: string): boolean
+  readonly seeds: Seeds
   members(filter?: unknown): readonly TaggedMember[]
   member(name: string): TaggedMember | undefined
   events(options?: SignalOption): AsyncIterableIterator<TaggedMemberEvent>
@@ -61,21 +55,10 @@ export class NodeView {
   }
 
   get joined(): boolean {
-    const { phase, isStarting, parts } = this.#memberlist
+    const { phase, isStarting, parts, seeds } = this.#memberlist
     if (this.#hasJoined || phase === 'new' || isStarting || parts.store?.isMergingState) return this.#hasJoined
-    this.#hasJoined = parts.seeds?.joined ?? this.#hasJoinedSeeds()
+    this.#hasJoined = seeds.joined
     return this.#hasJoined
-  }
-
-  #hasJoinedSeeds(): boolean {
-    const memberlist = this.#memberlist
-    if (!memberlist.hasSeeds) return true
-    if (memberlist.isFetchingState) return false
-    const seeds = this.seeds()
-    const isJoined = ({ outcome }: SeedStatus): boolean => outcome === 'joined'
-    return memberlist.hasJoined
-      ? !memberlist.hasOnlyOtherSeeds || seeds.some(isJoined) || hasOlderMember(memberlist)
-      : seeds.length > 0 && seeds.every(isJoined)
   }
 
   get keyring(): Keyring {
@@ -113,13 +96,7 @@ export class NodeView {
   }
 
   seeds(): readonly SeedStatus[] {
-    const { parts, latestJoin } = this.#memberlist
-    if (parts.seeds) return parts.seeds.status()
-    return latestJoin.map((result) => {
-      const { seed } = result
-      if (result.ok || result.isSelf || this.#memberlist.hasJoinedSeed(seed)) return { seed, outcome: 'joined' }
-      return { seed, outcome: 'failed', reason: result.reason }
-    })
+    return this.#memberlist.seeds.status()
   }
 
   /** `MemberRings` has its own. */
@@ -142,12 +119,4 @@ export class NodeView {
     const ofParts = { ...parts.store?.metrics(), ...parts.messaging?.metrics() }
     return { membership: this.#memberlist.metrics(), transport: settings.transport.stats(), ...ofParts }
   }
-}
-
-/** Whether a live member started before this one, so that this one has joined its cluster and not the reverse. */
-export function hasOlderMember(memberlist: Pick<Memberlist, 'self' | 'members'>): boolean {
-  const ownMs = startedAtMs(memberlist.self.incarnation) ?? Number.NEGATIVE_INFINITY
-  return memberlist
-    .members()
-    .some(({ status, incarnation }) => status === 'alive' && (startedAtMs(incarnation) ?? ownMs) < ownMs)
 }

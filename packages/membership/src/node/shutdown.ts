@@ -3,6 +3,7 @@ import { type MemberClient, type MemberShutdown, messageOf, TimeLimit } from '@h
 import type { Parts } from '../contract/parts.ts'
 import type { SpreadResult } from '../io/calls.ts'
 import type { MemberlistSettings } from '../io/options.ts'
+import type { Seeds } from '../seeds/seeds.ts'
 
 /** Timeout of the leave with which `await using` ends. */
 const DISPOSE_TIMEOUT_MS = 5000
@@ -21,9 +22,8 @@ interface Member {
   readonly parts: Parts
   readonly settings: MemberlistSettings
   readonly phase: string
-  readonly isNameInUse: boolean
+  readonly seeds: Seeds
   readonly hasPendingMoves: boolean
-  joinLast(signal: AbortSignal, evenIfNeverJoined: boolean): Promise<void>
   finishMoves(signal: AbortSignal): Promise<void>
 }
 
@@ -124,7 +124,7 @@ export class Shutdown implements MemberShutdown {
     const step = (run: () => unknown): Promise<void> => this.#attempt(run)
     seeds?.stop()
     // Peers reject such a member, and would apply its announcement to the other one.
-    const { isNameInUse } = seeds ?? memberlist
+    const { isNameInUse } = memberlist.seeds
     // The hooks of rings may still write and send.
     await Promise.all([...this.clients].map((client) => step(() => client.leave?.(limit))))
     await step(() => store?.unpublish())
@@ -133,7 +133,7 @@ export class Shutdown implements MemberShutdown {
     await step(() => {
       const retry = isNameInUse ? 'never' : (store?.seedRetry() ?? 'never')
       if (retry === 'never') return
-      return limit.part(LAST_JOIN_TIMEOUT_MS).run((signal) => memberlist.joinLast(signal, retry !== 'if-lost'))
+      return limit.part(LAST_JOIN_TIMEOUT_MS).run((signal) => memberlist.seeds.joinLast(signal, retry !== 'if-lost'))
     })
     const flushLimit = limit.part((store?.flushTimeoutMs ?? DEFAULT_FLUSH_TIMEOUT_MS) || Number.POSITIVE_INFINITY)
     // Members that have just restarted at a new address are still listed as left, but may be the only ones that can

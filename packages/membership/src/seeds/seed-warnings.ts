@@ -1,6 +1,6 @@
 /** Decides when a seed that could not be joined is reported. */
 import type { ProblemFields } from '@hearsay/runtime'
-import type { Timers } from '@hearsay/runtime/internal'
+import { NEVER } from '../table/deadlines.ts'
 import type { JoinedSeed } from './join-seeds.ts'
 
 /** How long a seed may give no reply before it is reported. Until then, it may be a member that has yet to start. */
@@ -11,7 +11,6 @@ export const MAX_FAILED_SEEDS = 10_000
 
 /** What {@link SeedWarnings} depends on. */
 interface SeedWarningHost {
-  readonly timers: Timers
   /** Whether a seed no longer needs a warning, for example because it has joined this member. */
   isSettled(seed: string): boolean
   info(message: string, fields: { readonly seed: string; readonly reason: string }): void
@@ -30,14 +29,12 @@ export class SeedWarnings {
   readonly #pending = new Map<string, { reason: string; readonly dueAtMs: number }>()
   /** The reason that was last reported for each seed. */
   readonly #reported = new Map<string, string>()
-  /** Invariant: set while `#pending` has entries. */
-  #disarm: (() => void) | undefined
 
   constructor(host: SeedWarningHost) {
     this.#host = host
   }
 
-  failed({ seed, reason, isRejected }: FailedSeed): void {
+  failed({ seed, reason, isRejected }: FailedSeed, now: number): void {
     const pending = this.#pending.get(seed)
     if (!pending && !this.#reported.has(seed) && !this.#hasCapacity()) return
     if (isRejected || this.#reported.has(seed)) return this.#report(seed, reason)
@@ -45,9 +42,8 @@ export class SeedWarnings {
       pending.reason = reason
       return
     }
-    this.#pending.set(seed, { reason, dueAtMs: this.#host.timers.now() + SEED_START_MS })
+    this.#pending.set(seed, { reason, dueAtMs: now + SEED_START_MS })
     this.#host.info('waiting for a seed', { seed, reason })
-    this.#arm()
   }
 
   joined(seed: string): void {
@@ -57,24 +53,16 @@ export class SeedWarnings {
 
   /** A member that has never joined, and is not a seed itself, has missed its cluster, and reports its seeds now. */
   stop(hasMissedCluster: boolean): void {
-    this.#disarm?.()
-    if (hasMissedCluster) this.#check(Number.POSITIVE_INFINITY)
+    if (hasMissedCluster) this.reportDue(NEVER)
     this.#pending.clear()
   }
 
-  #arm(): void {
-    const onTimeout = (): void => {
-      this.#disarm = undefined
-      this.#check(this.#host.timers.now())
-      if (this.#pending.size > 0) this.#arm()
-    }
-    this.#disarm ??= this.#host.timers.arm(CHECK_EVERY_MS, onTimeout, false)
-  }
-
-  #check(now: number): void {
+  /** Reports the seeds that are due, and returns when to call it again. */
+  reportDue(now: number): number {
     for (const [seed, { reason, dueAtMs }] of this.#pending)
       if (this.#host.isSettled(seed)) this.#pending.delete(seed)
       else if (now >= dueAtMs) this.#report(seed, reason)
+    return this.#pending.size > 0 ? now + CHECK_EVERY_MS : NEVER
   }
 
   #report(seed: string, reason: string): void {

@@ -18,11 +18,9 @@ export const deadlineOrder = {
   reap: 12,
   rejoin: 13,
   'catch-up': 14,
-  'missing-seed': 15,
-  'clusters-meet': 16,
-  'leave-notice': 17,
-  'probe-sweep': 18,
-  'join-round': 19,
+  'clusters-meet': 15,
+  'leave-notice': 16,
+  'probe-sweep': 17,
 } as const
 
 /** What a deadline is for. */

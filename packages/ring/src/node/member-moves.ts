@@ -16,9 +16,9 @@ export const MAX_WITNESSED_RINGS = 1024
 
 export interface MemberMovesOptions {
   readonly memberlist: WatchDeathsOptions['memberlist'] & {
-    readonly hasOnlyOtherSeeds: boolean
-    readonly hasJoined: boolean
     reportMoves(report: () => string): void
+    readonly seeds: { readonly areAllOthers: boolean }
+    readonly hasMerged: boolean
   }
   readonly messaging: {
     handle(name: string, handler: (body: never) => unknown): unknown
@@ -75,7 +75,7 @@ export class MemberMoves {
           .filter(({ incarnation }) => runsHearsay(incarnation))
           .sort((a, b) => a.incarnation - b.incarnation || (a.name < b.name ? -1 : 1))
           .map(({ name }) => name),
-      isUnjoined: () => memberlist.hasOnlyOtherSeeds && !memberlist.hasJoined,
+      isUnjoined: () => memberlist.seeds.areAllOthers && !memberlist.hasMerged,
       request: (member, body, time) => messaging.request(member, MOVES_REQUEST, body, time),
       watch: (onChange) => cluster.watch(key, onChange),
       removeEntry: (id) => reader.removeEntry(id),

@@ -102,9 +102,9 @@ export interface MemberRingsOptions extends Pick<WatchDeathsOptions, 'store' | '
     /** @internal */
     readonly phase: string
     /** @internal */
-    readonly hasOnlyOtherSeeds: boolean
+    readonly seeds: { readonly areAllOthers: boolean }
     /** @internal */
-    readonly hasJoined: boolean
+    readonly hasMerged: boolean
     /** @internal */
     reportMoves(report: () => string): void
     /** @internal */

@@ -168,7 +168,7 @@ class MomentaryFaults {
 
 /** Gives a member its seed addresses, which it retries while no live member has them, as the production driver does. */
 export const tellSeeds = (node: SimNode, seeds: readonly SimNode[]): void =>
-  node.input({ kind: 'set-seeds', addresses: seeds.map(({ endpoint }) => endpoint) })
+  node.running?.setSeeds(seeds.map(({ endpoint }) => endpoint))
 
 /** Forges a gossip message about a member. */
 function falseClaim(

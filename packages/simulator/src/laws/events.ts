@@ -102,6 +102,8 @@ interface Request {
   readonly kind: Input['kind']
   /** The deadline on the member's own clock, or `Infinity` if only stream timeouts bound the request. */
   readonly deadlineMs: number
+  /** Whether it retries a seed. Those go on for ever, so one may be in flight when a run ends. */
+  readonly isRetry: boolean
 }
 
 export const requestSettlement = law(
@@ -116,7 +118,8 @@ export const requestSettlement = law(
         if (!('request' in input) || beliefs.viewOf(node)?.stopped) return
         const open = pending.get(node.machine) ?? new Map<RequestId, Request>()
         pending.set(node.machine, open)
-        open.set(input.request, { kind: input.kind, deadlineMs: deadlineOf(input, beliefs, now) })
+        const isRetry = input.kind === 'join' && input.purpose === 'retry'
+        open.set(input.request, { kind: input.kind, deadlineMs: deadlineOf(input, beliefs, now), isRetry })
       },
       afterInput(node, input, effects) {
         const open = pending.get(node.machine)
@@ -134,7 +137,8 @@ export const requestSettlement = law(
         for (const { node, stopped, life } of beliefs.views()) {
           const open = pending.get(node.machine)
           if (!open || stopped || node.life !== life || node.state === 'crashed') continue
-          check(open.size === 0, node, () => `${[...open.values()].map(({ kind }) => kind).join(', ')} never settled`)
+          const kinds = [...open.values()].flatMap(({ kind, isRetry }) => (isRetry ? [] : kind))
+          check(kinds.length === 0, node, () => `${kinds.join(', ')} never settled`)
         }
       },
     }

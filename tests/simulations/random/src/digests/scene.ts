@@ -64,7 +64,7 @@ export class Scene extends Cluster {
   async join(memberlist: Memberlist, seeds: readonly string[]): Promise<void> {
     await this.finish(memberlist.start())
     if (seeds.length === 0) return
-    const joining = memberlist.join(seeds).then(() => memberlist.hasJoined)
+    const joining = memberlist.join(seeds).then(() => memberlist.hasMerged)
     await this.settle(`${memberlist.name} joins`, joining)
   }
 

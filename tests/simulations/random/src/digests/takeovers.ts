@@ -77,11 +77,11 @@ export async function takeoversTrial(seed: number): Promise<unknown> {
     const claimant = await start(name, host, options, keepsAddress && isForwarded)
     await scene.wait(delay === 'cut' ? 25_000 : scene.anyOf([500, 8000]))
     scene.network.heal()
-    const joining = claimant.memberlist.join([latecomer.host.address]).then(() => claimant.memberlist.hasJoined)
+    const joining = claimant.memberlist.join([latecomer.host.address]).then(() => claimant.memberlist.hasMerged)
     await scene.settle('joins again', joining)
     await scene.wait(1000)
-    scene.note(holder.memberlist.problems(), claimant.memberlist.problems(), claimant.memberlist.isNameInUse)
-    const loser = claimant.memberlist.hasJoined || hasStopped ? holder : claimant
+    scene.note(holder.memberlist.problems(), claimant.memberlist.problems(), claimant.memberlist.seeds.isNameInUse)
+    const loser = claimant.memberlist.hasMerged || hasStopped ? holder : claimant
     if (loser.process.state !== 'crashed') loser.process.crash()
     if (loser === holder) holder = claimant
   }

@@ -1,0 +1,535 @@
+/** The one owner of a member's seeds: it runs the join rounds, times the retries, and says whether it has joined. */
+import {
+  backoff,
+  detached,
+  guarded,
+  messageOf,
+  pause,
+  stackOf,
+  startedAtMs,
+  textProperty,
+  withTimeout,
+} from '@hearsay/runtime/internal'
+import type { PortRange } from '@hearsay/transport'
+import type { Member } from '../contract/members.ts'
+import type { SeedStatus } from '../contract/parts.ts'
+import { type MemberProblem, nameInUse } from '../contract/problems.ts'
+import { notStarted } from '../errors.ts'
+import { MemberlistConfigError, type MemberlistSettings } from '../io/options.ts'
+import { NEVER } from '../table/deadlines.ts'
+import { type JoinedSeed, type JoinResult, noAnswer, type SilentAddresses } from './join-seeds.ts'
+import { type JoinOptions, type ListeningMember, SeedContacts } from './seed-contacts.ts'
+import { type JoinFailure, planWithoutRounds, type SeedPlan } from './seed-plan.ts'
+import { SeedWarnings } from './seed-warnings.ts'
+
+const DEFAULT_MIN_BACKOFF_MS = 1000
+const DEFAULT_MAX_RETRIES = 10
+/** Time after a join within which gossip usually reveals a name conflict between two members that started together. */
+const NAME_CONFLICT_WAIT_MS = 250
+/** Delay between the rounds at startup while a join is required. */
+const RETRY_MS = 500
+/** How long a required join is retried if no seed has answered. It outlasts a brief failure of a seed or a proxy. */
+const UNANSWERED_MS = 1000
+const STATE_POLL_MS = 50
+
+/**
+ * Matches a loopback seed without a port. Such a seed defaults to the local member's port, so it cannot reach another
+ * member on this machine, which has a different port or a different loopback address (127.0.0.2 and up).
+ */
+const THIS_MACHINE = /^(localhost|127\.0\.0\.1|\[?::1\]?)$/i
+
+/** What {@link Seeds} reads of its `Memberlist`, which documents these members. */
+interface LocalMember {
+  readonly settings: MemberlistSettings
+  readonly address: string
+  readonly portRange: PortRange | undefined
+  readonly hasMerged: boolean
+  readonly isFetchingState: boolean
+  members(): readonly Member[]
+  peerNames(): readonly string[]
+  problems(): readonly MemberProblem[]
+}
+
+/**
+ * Why a round runs. `first`: the member starts. `change`: the seeds, or their reachability, may have changed.
+ * `scheduled`: by `joinRetry` or `rejoinIntervalMs`. `periodic`: by `rejoinEveryMs`.
+ */
+type Round = 'first' | 'change' | 'scheduled' | 'periodic'
+
+export class Seeds {
+  readonly #member: LocalMember
+  readonly #system: MemberlistSettings['system']
+  readonly #warnings: SeedWarnings
+  #plan: SeedPlan
+  /** Whether `#plan` comes from a `SeedJoiner`. Otherwise it lists the seeds of the latest join. */
+  #hasJoiner = false
+  #stopped = new AbortController()
+  /** Set once the member listens. */
+  #contacts: SeedContacts | undefined
+
+  /** The latest result of each seed. Invariant: after a join, it has only seeds that `#plan` lists. */
+  readonly #results = new Map<string, JoinedSeed>()
+  #hasJoined = false
+  #hasHadSeeds = false
+  #hasReachedSeed = false
+  /** Whether one of the seeds resolves to this member. */
+  #isSeed = false
+  /** When a seed first led back to this member from another address, as a load balancer does. */
+  #behindSeedSinceMs = NEVER
+  /** The listed seeds that have led back to this member: load balancers, and loopback aliases. */
+  readonly #ownSeeds = new Set<string>()
+  #joinsInFlight = 0
+
+  // Invariant: each time is `NEVER` while its round is in flight, so the rounds of one kind never overlap.
+  #scheduledAt = NEVER
+  #periodicAt = NEVER
+  #lastRoundAt = Number.NEGATIVE_INFINITY
+  #awaitsFirstPeer = false
+  /** Set while the scheduled rounds back off, until the first join or `maxRetries`. */
+  #backoff: { readonly nextMs: () => number; retries: number } | undefined
+  #timer: { readonly at: number; readonly disarm: () => void } | undefined
+  #isClosed = false
+
+  constructor(member: LocalMember) {
+    this.#member = member
+    this.#system = member.settings.system
+    this.#plan = planWithoutRounds([], member.settings.logger)
+    this.#warnings = new SeedWarnings({
+      isSettled: (seed) => this.#isSettled(seed),
+      info: (message, fields) => this.#plan.logger?.info(message, fields),
+      warn: (message, fields) => this.#plan.logger?.warn(message, fields),
+    })
+  }
+
+  /**
+   * True once the member has joined a seed, or a member that started before it, and the state has arrived. A member
+   * without seeds counts as joined, and so does one that is its own only seed, or has reached only itself through a
+   * load balancer for `joinTimeoutMs`.
+   */
+  get joined(): boolean {
+    const { join, requireJoin, joinTimeoutMs } = this.#plan
+    if (this.#hasJoined || join.isEmpty) return true
+    // mutant: state-arrived
+    if (this.isNameInUse || this.#member.isFetchingState) return false
+    const isOnlyReplica = !requireJoin && this.#system.now() >= this.#behindSeedSinceMs + joinTimeoutMs
+    this.#hasJoined = isOnlyReplica || (this.#member.hasMerged && this.#isInSeedsCluster()) || this.#isOnlySeed()
+    return this.#hasJoined
+  }
+
+  /** Whether the member has not joined, because another live member has its name. */
+  get isNameInUse(): boolean {
+    if (this.#hasJoined || this.#hasReachedSeed || !this.#contacts?.hasMetNameHolder) return false
+    // Each join forgets the conflict until it has checked the other address again.
+    return !this.#member.hasMerged || this.#joinsInFlight > 0
+  }
+
+  /** Whether the member has seeds, none of which has led to itself, so that it belongs to their cluster. */
+  get areAllOthers(): boolean {
+    return (this.#hasHadSeeds || !this.#plan.join.isEmpty) && !this.#isAmongSeeds
+  }
+
+  /** Aborts when the rounds of the plan stop. */
+  get stopped(): AbortSignal {
+    return this.#stopped.signal
+  }
+
+  /** Returns the latest status of each seed. One that failed but has since become a live member counts as joined. */
+  status(): readonly SeedStatus[] {
+    const isJoined = this.joined
+    return this.#lastStatus().map(({ seed, outcome, ...failure }) =>
+      isJoined && outcome === 'failed' && this.hasJoinedSeed(seed)
+        ? { seed, outcome: 'joined' }
+        : { seed, outcome, ...failure },
+    )
+  }
+
+  isSeedAlive(seed: string): boolean {
+    return this.#contacts?.isSeedAlive(seed) ?? false
+  }
+
+  hasJoinedSeed(seed: string): boolean {
+    return this.#member.hasMerged && this.#contacts!.hasReached(seed)
+  }
+
+  /** Replaces the plan with that of a `SeedJoiner`. */
+  use(plan: SeedPlan): void {
+    this.stop()
+    this.#stopped = new AbortController()
+    this.#hasJoiner = true
+    this.#plan = plan
+  }
+
+  /** Called when the member listens. */
+  connect(member: ListeningMember): void {
+    this.#contacts = new SeedContacts(this.#member.settings, member, () => this.wake())
+    this.wake()
+  }
+
+  /** Runs the first round for a list of seeds, which is a plan without further rounds. */
+  async startWith(seeds: readonly string[]): Promise<JoinFailure | undefined> {
+    if (this.#hasJoiner) return void (await this.join(seeds, this.stopped, true))
+    this.#plan = planWithoutRounds(seeds, this.#plan.logger)
+    return this.joinFirst()
+  }
+
+  /** Runs the first round, and repeats it for a while if the plan requires a join. See `SeedJoiner.joinFirst`. */
+  async joinFirst(): Promise<JoinFailure | undefined> {
+    const { join, requireJoin, joinTimeoutMs, joinMinNodes } = this.#plan
+    const { signal } = this.#stopped
+    if (!this.#hasTargets && requireJoin)
+      throw new MemberlistConfigError([
+        { path: 'requireJoin', message: 'needs at least one seed in join; to start a new cluster, omit it' },
+      ])
+    if (!this.#hasTargets) return
+    const untilMs = this.#system.now() + joinTimeoutMs
+    let reachedCount = await this.#round('first')
+    const retryUntilMs = this.#system.now() + UNANSWERED_MS
+    for (;;) {
+      // A member whose state is still arriving has been reached, unless the transfer breaks off.
+      const transferringCount = Number(this.#member.isFetchingState)
+      await this.#awaitState()
+      if (!requireJoin) return
+      if (!this.#isAlone) reachedCount = this.joined ? Math.max(reachedCount + transferringCount, 1) : 0
+      const leftMs = untilMs - this.#system.now() - RETRY_MS
+      // Replicas that start together behind a load balancer would otherwise each give up before the next one listens.
+      const mayAnswerSoon = this.#behindSeedSinceMs !== NEVER || this.#system.now() < retryUntilMs
+      const isWorthRetrying = (reachedCount === 0 && mayAnswerSoon) || this.#member.members().length > 1
+      if (this.joined || this.isNameInUse || signal.aborted || leftMs < RETRY_MS || !isWorthRetrying) break
+      await pause(this.#system, RETRY_MS, signal)
+      reachedCount = await this.#round('first', leftMs)
+    }
+    const isInUse = this.status().some(({ code }) => code === 'NAME_IN_USE')
+    // `joinMinNodes` does not apply without seeds, because the first member of a port range has no peer to join.
+    if (isInUse || (!join.isEmpty && reachedCount < joinMinNodes)) return this.#failure()
+    if (!this.#isAlone) await pause(this.#system, NAME_CONFLICT_WAIT_MS, signal)
+    const problem = this.#member.problems().find(({ code }) => code === nameInUse.code)
+    return problem && { code: 'NAME_IN_USE', message: problem.message, seeds: this.status() }
+  }
+
+  /** Starts the background rounds of the plan, which continue until {@link stop}. */
+  start(): void {
+    if (this.stopped.aborted) return
+    const { join, rejoinSeeds, rejoinIntervalMs, rejoinEveryMs, joinRetry = {} } = this.#plan
+    const { maxBackoffMs = Math.max(rejoinIntervalMs, joinRetry.minBackoffMs ?? 0) } = joinRetry
+    const { minBackoffMs = Math.min(DEFAULT_MIN_BACKOFF_MS, maxBackoffMs) } = joinRetry
+    const random = (): number => this.#system.random()
+    join.watch(() => void detached(() => this.#round('change')), this.#stopped.signal)
+    this.#backoff = { nextMs: backoff(minBackoffMs, maxBackoffMs, random), retries: 0 }
+    this.#awaitsFirstPeer = !this.joined && rejoinIntervalMs > 0
+    // mutant: joined-later
+    if (this.#hasTargets && rejoinIntervalMs > 0) this.#scheduleRound()
+    // Members that start together spread their periodic rounds over the interval.
+    if (!rejoinSeeds.isEmpty && rejoinEveryMs > 0)
+      this.#periodicAt = this.#system.now() + rejoinEveryMs * (1 - random())
+    this.wake()
+  }
+
+  /** The application's own join. With `skipsSilent`, it does not wait long for addresses that accept no connection. */
+  async join(seeds: readonly string[], signal: AbortSignal | undefined, skipsSilent: boolean): Promise<JoinResult> {
+    this.#contacts?.assertAdmitted(seeds)
+    if (!this.#hasJoiner && seeds.length > 0) this.#plan = planWithoutRounds(seeds, this.#plan.logger)
+    const result = await this.#join(seeds, { signal, areEnough: skipsSilent ? this.#areEnough(1) : undefined })
+    if (!this.#hasJoiner) this.#record(seeds, result, signal?.aborted)
+    return result
+  }
+
+  /** Tries the seeds once more before a leave, if this member has lost all of them, or all its peers. */
+  async joinLast(signal: AbortSignal, evenIfNeverJoined: boolean): Promise<void> {
+    if (this.#member.hasMerged || evenIfNeverJoined) await this.#contacts?.joinLast(signal)
+  }
+
+  /** Called when the process at a member's address ends a handshake without a reply, as one with another name does. */
+  findSuccessor(address: string | undefined): void {
+    if (address !== undefined) this.#contacts?.addresses.findSuccessor(address, this.#system.now())
+  }
+
+  /** Looks at the seeds again soon. Call it when a member changes. */
+  wake(): void {
+    if (this.#hasHadSeeds || this.#hasJoiner) this.#arm(this.#system.now())
+  }
+
+  /** Stops the rounds of the plan, and aborts any in progress. Known addresses are still retried. */
+  stop(): void {
+    this.#scheduledAt = this.#periodicAt = NEVER
+    this.#awaitsFirstPeer = false
+    this.#warnings.stop(!this.#member.hasMerged && !this.#isAmongSeeds)
+    detached(() => this.#stopped.abort())
+  }
+
+  close(): void {
+    this.stop()
+    this.#isClosed = true
+    this.#timer?.disarm()
+    // The transport of a starting member may be looking up the seeds, to choose the advertised address.
+    if (this.#contacts) this.#contacts.cancelLookups()
+    else this.#system.resolver.cancel?.()
+  }
+
+  get #isAlone(): boolean {
+    return this.#member.peerNames().length === 0
+  }
+
+  get #isAmongSeeds(): boolean {
+    return this.#isSeed || this.#behindSeedSinceMs !== NEVER
+  }
+
+  /** Whether there is anything to join: seeds, or a port range on the local host. */
+  get #hasTargets(): boolean {
+    return !this.#plan.join.isEmpty || this.#member.portRange !== undefined
+  }
+
+  /** Whether the members that this one knows are those that its seeds stand for, and not just some that joined it. */
+  #isInSeedsCluster(): boolean {
+    if (this.#hasReachedSeed || (this.#isAmongSeeds && !this.#isAlone)) return true
+    if ([...this.#plan.join.seeds].some((seed) => this.hasJoinedSeed(seed))) return true
+    const members = this.#member.members()
+    const ownMs = startedAtMs(members.find(({ isSelf }) => isSelf)!.incarnation) ?? Number.NEGATIVE_INFINITY
+    const isOlder = ({ status, incarnation }: Member): boolean =>
+      status === 'alive' && (startedAtMs(incarnation) ?? ownMs) < ownMs
+    // An older member in a port range may be just as far from the seeds.
+    return !this.#member.portRange && members.some(isOlder)
+  }
+
+  #isOnlySeed(): boolean {
+    return this.#isAmongSeeds && this.#isAlone && this.#lastStatus().every(({ outcome }) => outcome === 'joined')
+  }
+
+  #arm(at: number): void {
+    if (this.#isClosed || !this.#contacts || at >= (this.#timer?.at ?? NEVER)) return
+    this.#timer?.disarm()
+    this.#timer = { at, disarm: this.#system.arm(Math.ceil(at - this.#system.now()), () => this.#runDue(), false) }
+  }
+
+  #runDue(): void {
+    const now = this.#system.now()
+    const contacts = this.#contacts!
+    this.#timer = undefined
+    if (this.#awaitsFirstPeer && !this.#isAlone) {
+      // A member has joined this one, which suggests that the seeds have become usable.
+      this.#awaitsFirstPeer = false
+      if (!this.joined && this.#joinsInFlight === 0) void this.#round('change')
+    }
+    if (now >= this.#scheduledAt) void this.#runScheduled(now)
+    if (now >= this.#periodicAt) void this.#runPeriodic()
+    contacts.addresses.minPauseMs = this.#plan.joinRetry?.minBackoffMs ?? 0
+    this.#arm(Math.min(contacts.runDue(now), this.#warnings.reportDue(now), this.#scheduledAt, this.#periodicAt))
+  }
+
+  async #runPeriodic(): Promise<void> {
+    const { signal } = this.#stopped
+    this.#periodicAt = NEVER
+    await this.#round('periodic')
+    if (signal.aborted) return
+    this.#periodicAt = this.#system.now() + this.#plan.rejoinEveryMs
+    this.#arm(this.#periodicAt)
+  }
+
+  async #runScheduled(now: number): Promise<void> {
+    const { signal } = this.#stopped
+    const backoff = this.#backoff
+    this.#scheduledAt = NEVER
+    if (backoff ? this.joined : !(await this.#needsRound(now))) this.#reportJoinedSeeds()
+    else if (!backoff || !this.#member.isFetchingState) {
+      await this.#round('scheduled')
+      if (backoff) backoff.retries++
+    }
+    if (!signal.aborted) this.#scheduleRound()
+  }
+
+  /** Backs off until the first join or `maxRetries`, and then uses `rejoinIntervalMs`. */
+  #scheduleRound(): void {
+    const { joinRetry: { maxRetries = DEFAULT_MAX_RETRIES } = {}, rejoinIntervalMs } = this.#plan
+    const hasFailed = !this.joined && maxRetries > 0 && this.#backoff?.retries === maxRetries
+    if (this.joined || hasFailed) this.#backoff = undefined
+    this.#scheduledAt = this.#system.now() + (this.#backoff?.nextMs() ?? rejoinIntervalMs)
+    this.#arm(this.#scheduledAt)
+    // A member that is itself a seed reports no failure: the other members may start later and join it.
+    if (!hasFailed || this.#isAmongSeeds) return
+    const failure = this.#failure()
+    this.#plan.logger?.error('joining has failed; the node runs alone and keeps retrying', {
+      retries: maxRetries,
+      error: failure.message,
+      code: 'HEARSAY_JOIN_FAILED',
+    })
+    this.#callBack(() => this.#plan.onFailure?.(failure))
+  }
+
+  /** Returns whether the member is on its own, or a provider lists seeds that were never tried. */
+  async #needsRound(now: number): Promise<boolean> {
+    const { join, joinRetry, joinTimeoutMs } = this.#plan
+    if (now >= this.#lastRoundAt + (joinRetry?.minBackoffMs ?? 0) && (this.#isAlone || !this.joined)) return true
+    await withTimeout(this.#system, joinTimeoutMs, this.#stopped.signal, (signal) => join.refresh(signal))
+    return this.#lastStatus().some(({ outcome }) => outcome === 'pending')
+  }
+
+  /** Queries the providers and contacts their seeds. Returns the number of members reached, including this one. */
+  async #round(round: Round, timeoutMs = this.#plan.joinTimeoutMs): Promise<number> {
+    const { logger, requireJoin, joinMinNodes } = this.#plan
+    const list = round === 'periodic' ? this.#plan.rejoinSeeds : this.#plan.join
+    const stopped = this.#stopped.signal
+    if (list === this.#plan.join) this.#lastRoundAt = this.#system.now()
+    let seeds: readonly string[] = []
+    const result = await withTimeout(this.#system, timeoutMs, stopped, async (signal) => {
+      await list.refresh(signal)
+      seeds = [...list.seeds]
+      // In the background, one refused seed must not keep the others from being joined.
+      if (round === 'first') this.#contacts?.assertAdmitted(seeds)
+      return this.#join(seeds, {
+        signal,
+        // dskit runs the first round and the periodic ones too, so only the others could merge its clusters by mistake.
+        purpose: round === 'first' || round === 'periodic' ? undefined : 'round',
+        sharesRetries: round === 'scheduled',
+        areEnough: this.#areEnough(requireJoin || round !== 'first' ? joinMinNodes : 1),
+        skipsKnown: !this.#hasJoined && !this.#plan.join.isEmpty && round !== 'periodic',
+      })
+    }).catch((error: unknown) => {
+      const code = textProperty(error, 'code')
+      if (code === 'CONFIG_INVALID') throw error
+      // A timeout is not logged here, because each seed gets its own failure reason.
+      if (!stopped.aborted && code !== 'ABORTED')
+        logger?.warn('joining failed', { error: messageOf(error), code: 'HEARSAY_JOIN_ROUND_FAILED' })
+      return undefined
+    })
+    this.#record(seeds, result, stopped.aborted)
+    return (result?.reachedCount ?? 0) + Number(result?.includesSelf ?? false)
+  }
+
+  async #join(seeds: readonly string[], options: JoinOptions): Promise<JoinResult> {
+    if (!this.#contacts) throw notStarted()
+    this.#hasHadSeeds ||= seeds.length > 0
+    this.#joinsInFlight++
+    const result = await this.#contacts.join(seeds, options).finally(() => this.#joinsInFlight--)
+    this.#hasReachedSeed ||= result.joinedCount > 0
+    // This member's own address among `rejoinSeeds` does not make it a seed.
+    if (seeds.some((seed) => this.#plan.join.seeds.has(seed))) {
+      this.#isSeed ||= result.includesSelf === true
+      if (result.seeds.some((each) => !each.ok && each.reachedSelf))
+        this.#behindSeedSinceMs = Math.min(this.#behindSeedSinceMs, this.#system.now())
+    }
+    return result
+  }
+
+  #areEnough(minCount: number): SilentAddresses['areEnough'] {
+    // The member's own address counts towards the minimum, but only another member has the store. It makes no
+    // difference which of the two has dialled.
+    return (outcomes) =>
+      outcomes.filter((outcome) => outcome.ok || outcome.isSelf).length >= minCount &&
+      (outcomes.some(({ ok }) => ok) || (this.#member.hasMerged && !this.#isAlone))
+  }
+
+  /** Waits for a state that is arriving, and reports its seed if the transfer breaks off or its stream times out. */
+  async #awaitState(): Promise<void> {
+    const { signal } = this.#stopped
+    if (this.#member.isFetchingState && !signal.aborted)
+      this.#plan.logger?.info('a member has answered; waiting for its state, which is still being transferred')
+    while (this.#member.isFetchingState && !signal.aborted) await pause(this.#system, STATE_POLL_MS, signal)
+    if (this.joined || signal.aborted) return
+    for (const [seed, result] of this.#results)
+      if (!result.ok && result.isTransferring)
+        this.#note(
+          { seed, ok: false, reason: `${seed} answered, but the state did not arrive`, isRejected: true },
+          true,
+        )
+  }
+
+  #record(seeds: readonly string[], result: JoinResult | undefined, isAborted = false): void {
+    // Without a joiner, a spare seed is no problem.
+    const mayWarn = !isAborted && (this.#hasJoiner || (!this.#member.hasMerged && !result?.joinedCount))
+    for (const [index, seed] of seeds.entries())
+      this.#note(result?.seeds[index] ?? { seed, ok: false, reason: noAnswer(seed) }, mayWarn)
+    for (const seed of this.#results.keys()) {
+      if (this.#isListed(seed)) continue
+      this.#results.delete(seed)
+      this.#ownSeeds.delete(seed)
+    }
+    this.wake()
+  }
+
+  #note(result: JoinedSeed, mayWarn: boolean): void {
+    const { seed } = result
+    this.#results.set(seed, result)
+    if (result.ok || result.isSelf || result.isTransferring) this.#warnings.joined(seed)
+    else if (mayWarn && result.nameHolder === undefined) this.#warnings.failed(result, this.#system.now())
+    // Membership logs a name conflict itself, but a joiner may have another logger.
+    else if (mayWarn && this.#hasJoiner) this.#warnings.failed({ ...result, isRejected: true }, this.#system.now())
+    if (!result.ok && result.reachedSelf) this.#ownSeeds.add(seed)
+    if (!result.ok && result.isSelf) this.#warnOfOwnSeed(seed)
+    this.#callBack(() => this.#plan.onOutcome?.(statusOf(result)))
+  }
+
+  /** Warns of a seed that leads to this member, but was probably meant to lead to others. */
+  #warnOfOwnSeed(seed: string): void {
+    const { logger } = this.#plan
+    const { portRange, address } = this.#member
+    if (!portRange && THIS_MACHINE.test(seed))
+      logger?.warn('a seed without a port resolves to this member itself: use HOST:PORT of another member', {
+        seed,
+        address,
+        code: 'HEARSAY_SEED_PORT_MISSING',
+      })
+    if (this.#ownSeeds.has(seed) || !this.#isAlone || !this.#contacts!.isLoopbackAlias(seed)) return
+    this.#ownSeeds.add(seed)
+    // With direct server return, every replica has the load balancer's address on loopback and reaches only itself.
+    // The member still counts as a seed, since the alias may be unique to this host.
+    logger?.warn(
+      "a seed is a loopback alias of this host, so the node runs alone: if it is a load balancer's address, list the members' own addresses",
+      { seed, code: 'HEARSAY_SEED_ON_LOOPBACK' },
+    )
+  }
+
+  /** Records and reports the seeds that have been joined since their last round. */
+  #reportJoinedSeeds(): void {
+    for (const { seed, outcome } of this.status()) {
+      const result = this.#results.get(seed)
+      if (outcome === 'joined' && result && statusOf(result).outcome === 'failed')
+        this.#note({ seed, ok: true, addresses: [], confirmed: false }, false)
+    }
+  }
+
+  #lastStatus(): readonly SeedStatus[] {
+    const { join } = this.#plan
+    const ofSeeds = Array.from(join.seeds, (seed): SeedStatus => {
+      const result = this.#results.get(seed)
+      return result ? statusOf(result) : { seed, outcome: 'pending' }
+    })
+    return [...ofSeeds, ...join.emptyProviders()]
+  }
+
+  #isListed(seed: string): boolean {
+    return this.#plan.join.seeds.has(seed) || this.#plan.rejoinSeeds.seeds.has(seed)
+  }
+
+  /** Returns whether a failed seed needs no warning after all. A load balancer that leads to this cluster works. */
+  #isSettled(seed: string): boolean {
+    if (!this.#isListed(seed)) return true
+    return this.#hasJoiner && !this.#ownSeeds.has(seed) ? this.hasJoinedSeed(seed) : this.#member.hasMerged
+  }
+
+  #failure(): JoinFailure {
+    const seeds = this.status()
+    const inUse = seeds.find(({ code }) => code === 'NAME_IN_USE')
+    if (inUse) return { code: 'NAME_IN_USE', message: inUse.reason!, seeds }
+    const success = this.joined || this.#isAlone ? 'was joined' : 'answered, but the state did not arrive'
+    const reasons = seeds.map(({ seed, reason }) => reason ?? `${seed} ${success}`).join('; ')
+    const what = this.joined
+      ? `fewer than ${this.#plan.joinMinNodes} members could be joined`
+      : 'no seed could be joined'
+    return { code: 'JOIN_FAILED', message: `${what}: ${reasons}`, seeds }
+  }
+
+  #callBack(call: () => unknown): void {
+    guarded(call, (error) =>
+      this.#plan.logger?.error('a join callback threw an error', {
+        error: stackOf(error),
+        code: 'HEARSAY_JOIN_CALLBACK_FAILED',
+      }),
+    )
+  }
+}
+
+function statusOf(result: JoinedSeed): SeedStatus {
+  const { seed } = result
+  if (result.ok || result.isSelf) return { seed, outcome: 'joined' }
+  const { reason, nameHolder } = result
+  return { seed, outcome: 'failed', reason, ...(nameHolder !== undefined && { code: 'NAME_IN_USE' }) }
+}
