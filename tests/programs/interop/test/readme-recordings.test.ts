@@ -2,8 +2,7 @@
 // with the output of dskit's codec, and the packet with the recorded vectors.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { operations, ringDesc } from '@hearsay/ring'
-import { fnv1a32 } from '@hearsay/ring/internal'
+import { fnv1a32, operations, ringDesc } from '@hearsay/ring'
 import { expect, it } from 'vitest'
 import { startedOracle } from '../src/rings/oracle-run.ts'
 
