@@ -29,10 +29,12 @@ export {
 export { MAX_SEARCHED_RELAYS } from './detection/relay-routes.ts'
 export { decodeZoneMeta } from './dissemination/zone-routing.ts'
 export { Admission, admissionRemedies } from './io/admission.ts'
+export type { PacketCarrier, PacketEndpoint } from './io/carried-packets.ts'
 export type { ConnectionHandler, MemberConnection } from './io/connections.ts'
 export { Delegates, delegateHost } from './io/delegates.ts'
 export { type DrivenMachine, MembershipDriver, type MembershipHost } from './io/driver.ts'
 export { demandListener } from './io/events.ts'
+export type { LinkMonitor } from './io/link-hints.ts'
 export {
   checkTags,
   hasTags,

@@ -333,8 +333,8 @@ export class Memberlist {
   }
 
   /**
-   * The port range from which the transport chose its port, if any. {@link join} then also contacts that range on this
-   * host.
+   * @internal The port range from which the transport chose its port, if any. {@link join} then also contacts that
+   * range on this host.
    */
   get portRange(): PortRange | undefined {
     return this.#listening?.portRange
@@ -395,7 +395,7 @@ export class Memberlist {
     return this.#problems?.list() ?? []
   }
 
-  /** The largest payload that {@link send} accepts with `reliable: false`. */
+  /** @internal The largest payload that {@link send} accepts with `reliable: false`. */
   get maxPacketPayloadBytes(): number {
     return this.#running().maxPacketPayloadBytes
   }
@@ -500,8 +500,8 @@ export class Memberlist {
   }
 
   /**
-   * Sets the callback for gossip reporting that the member `by` declared this member dead. Replaces any previous
-   * callback. The callback must not throw.
+   * @internal Sets the callback for gossip reporting that the member `by` declared this member dead. Replaces any
+   * previous callback. The callback must not throw.
    */
   onDeclaredDead(callback: (by: string, incarnation: number) => void): void {
     this.#onDeclaredDead = callback
@@ -564,7 +564,7 @@ export class Memberlist {
   }
 
   /**
-   * Queues `count` messages for the `message` listeners, in order with membership events.
+   * @internal Queues `count` messages for the `message` listeners, in order with membership events.
    *
    * @param sizeBytes Total size of the messages.
    * @param next Decodes one message when it is due. Returns `undefined` to skip it. Must not throw.
@@ -574,24 +574,27 @@ export class Memberlist {
   }
 
   /**
-   * Calls an application listener. Exceptions and rejections are logged and counted, as for listeners added with
-   * {@link on}.
+   * @internal Calls an application listener. Exceptions and rejections are logged and counted, as for listeners added
+   * with {@link on}.
    */
   callListener<Event>(listener: (event: Event) => void, event: Event): void {
     callGuarded(listener, event, this.#listeners.failed)
   }
 
-  /** Whether any events or messages are queued for listeners. */
+  /** @internal Whether any events or messages are queued for listeners. */
   get hasPendingEvents(): boolean {
     return !this.#listeners.notifications.isEmpty
   }
 
-  /** Total size of the messages queued for listeners. */
+  /** @internal Total size of the messages queued for listeners. */
   get pendingMessageBytes(): number {
     return this.#listeners.notifications.sizeBytes
   }
 
-  /** Calls `callback` after all queued events and messages have been delivered, or immediately if there are none. */
+  /**
+   * @internal Calls `callback` after all queued events and messages have been delivered, or immediately if there are
+   * none.
+   */
   inTurn(callback: () => void): void {
     this.#listeners.notifications.afterQueued(callback)
   }
@@ -688,8 +691,8 @@ export class Memberlist {
   }
 
   /**
-   * Reports probe and dial results to `monitor`, and its list of broken links to observers. Failure detection is not
-   * affected.
+   * @internal Reports probe and dial results to `monitor`, and its list of broken links to observers. Failure detection
+   * is not affected.
    */
   monitorLinks(monitor: LinkMonitor): void {
     this.#network.links = new LinkHints(monitor)
@@ -701,8 +704,8 @@ export class Memberlist {
   }
 
   /**
-   * Offers every packet for a live member to `carrier` before falling back to the transport. Has no effect and returns
-   * `undefined` unless the transport opens a connection per packet.
+   * @internal Offers every packet for a live member to `carrier` before falling back to the transport. Has no effect
+   * and returns `undefined` unless the transport opens a connection per packet.
    */
   carryPackets(carrier: PacketCarrier): PacketEndpoint | undefined {
     const { transport, tuning } = this.#settings

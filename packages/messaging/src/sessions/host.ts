@@ -1,7 +1,12 @@
 /** The membership interface that connections depend on. */
 import { concatBytes } from '@hearsay/encoding/internal'
-import type { LinkMonitor, PacketCarrier, PacketEndpoint } from '@hearsay/membership'
-import type { ConnectionHandler, MemberConnection } from '@hearsay/membership/internal'
+import type {
+  ConnectionHandler,
+  LinkMonitor,
+  MemberConnection,
+  PacketCarrier,
+  PacketEndpoint,
+} from '@hearsay/membership/internal'
 import type { Encryption } from '@hearsay/wire'
 import type { Sealing } from '../wire/batches.ts'
 
