@@ -3,6 +3,8 @@ import { once } from 'node:events'
 import { createServer, type RequestListener, request } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { createNode, memoryNetwork } from '@hearsay/node'
+import { getRequestListener } from '@hono/node-server'
+import { Hono } from 'hono'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { createAdmin } from '../src/admin.ts'
@@ -84,3 +86,24 @@ it('the form signs a browser in behind a proxy with a prefix', async () => {
   await page.locator('#ring-link').click()
   expect(await forget(page)).toBe(302)
 })
+
+it.each([true, false])(
+  'the form of a Hono mount keeps the token from the application (scripts: %s)',
+  async (scripts) => {
+    const { admin } = await serve('s3cret')
+    const posted: string[] = []
+    const app = new Hono().mount('/gossip', admin.fetch).all('*', async (context) => {
+      if (context.req.method === 'POST') posted.push(await context.req.text())
+      return context.text('the application')
+    })
+    const url = await listen(getRequestListener(app.fetch))
+    const page = await browser.newPage({ javaScriptEnabled: scripts })
+    await page.goto(`${url}/gossip`, { waitUntil: 'commit' })
+    if (scripts) await page.waitForURL(`${url}/gossip/`)
+    await page.getByLabel('API token').fill('s3cret')
+    const response = page.waitForResponse((each) => each.request().method() === 'POST')
+    await page.getByRole('button', { name: 'Sign in' }).click()
+    expect([(await response).status(), posted]).toEqual([303, []])
+    if (scripts) await isLive(page)
+  },
+)

@@ -5,9 +5,19 @@ import { Html, html, rootOf } from './html.ts'
 const style =
   ':root{color-scheme:light dark;font:1rem/1.5 system-ui,sans-serif}main{max-width:32rem;margin:15vh auto;padding:1rem}input,button{font:inherit;padding:.25rem .5rem}'
 
+/**
+ * A framework may show the handler the path `/` for `/gossip`, where relative links lead to the application. Only the
+ * browser knows the real path.
+ */
+const addFinalSlash = "location.pathname.endsWith('/')||location.replace(location.pathname+'/')"
+
+const hashOf = (text: string): string => `'sha256-${createHash('sha256').update(text).digest('base64')}'`
+
 /** Renders the sign-in form, with status 401, in place of the page at `url`. */
 export function signInPage(url: string, problem?: string): Response {
-  const root = rootOf(url)
+  const isRoot = new URL(url).pathname === '/'
+  // Without an action, a form posts to its own page, even if that lacks the final slash and scripts are disabled.
+  const action = isRoot ? '' : html` action="${rootOf(url)}"`
   const { text } = html`<!doctype html>
 <html lang="en">
 <head>
@@ -15,12 +25,13 @@ export function signInPage(url: string, problem?: string): Response {
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>Sign in to hearsay</title>
 <style>${new Html(style)}</style>
+${isRoot ? html`<script>${new Html(addFinalSlash)}</script>` : ''}
 </head>
 <body>
 <main>
 <h1>Sign in to hearsay</h1>
 ${problem === undefined ? '' : html`<p role="alert"><strong>${problem}</strong></p>`}
-<form method="post" action="${root}">
+<form method="post"${action}>
 <label>API token <input type="password" name="token" required autofocus></label>
 <button>Sign in</button>
 </form>
@@ -29,12 +40,11 @@ ${problem === undefined ? '' : html`<p role="alert"><strong>${problem}</strong><
 </body>
 </html>
 `
-  const styleHash = createHash('sha256').update(style).digest('base64')
   return new Response(text, {
     status: 401,
     headers: {
       'content-type': 'text/html; charset=utf-8',
-      'content-security-policy': `default-src 'none'; style-src 'sha256-${styleHash}'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'`,
+      'content-security-policy': `default-src 'none'; style-src ${hashOf(style)}; script-src ${hashOf(addFinalSlash)}; base-uri 'none'; form-action 'self'; frame-ancestors 'none'`,
       'www-authenticate': 'Bearer',
     },
   })
