@@ -5,7 +5,7 @@
 //   npm run pack -- --branch packed      branches that are installed from a git URL: `packed` is @hearsay/node with
 //                                        both commands, and `packed-lease` and so on are the others; with --repository
 //                                        DIR in another repository
-//   node scripts/pack.mjs --here         replaces this checkout with the package, for scripts/prepare.mjs
+//   node scripts/pack.mjs --here         replaces a package manager's clone with the package, for scripts/prepare.mjs
 //
 // `npm pack` in the folder of a package runs this script with --before and with --after.
 
@@ -22,6 +22,7 @@ import { linkToRepository } from './packages/readme.mjs'
 import { repositoryOf } from './packages/repository.mjs'
 import { run } from './packages/run.mjs'
 import { CODE, unpackedPackages, writeStandalone } from './packages/standalone.mjs'
+import { isTemporaryClone } from './temporary-clone.mjs'
 
 const { values } = parseArgs({
   options: {
@@ -74,6 +75,7 @@ The others are beside them, such as ${basename(tarball('lease'))}.`)
 }
 
 async function packHere() {
+  if (!isTemporaryClone()) throw new Error('--here would overwrite this checkout. Run: npm run pack')
   const names = ['@hearsay/daemon']
   await buildInClone(names)
   withBuiltPackages(names, (packages) => {
