@@ -47,7 +47,15 @@ const suites = {
   simulate: { cwd: '.', entry: 'tests/simulations/random/src/main.mjs', args: [], node: ['--max-semi-space-size=64'] },
 }
 
-const benchmarksWithoutGo = ['--messaging', '--scaling', '--deletion-log', '--change-path', '--release', '--start']
+const benchmarksWithoutGo = [
+  '--messaging',
+  '--scaling',
+  '--deletion-log',
+  '--change-path',
+  '--release',
+  '--start',
+  '--handover',
+]
 
 const [command, ...args] = process.argv.slice(2)
 // With some versions of npm, PowerShell drops the `--` of `npm run demo -- --once`. npm then passes a variable.

@@ -7,6 +7,7 @@
 //   npm run bench -- --large-state
 //   npm run bench -- --deletion-log
 //   npm run bench -- --release [--quick]
+//   npm run bench -- --handover [--only throughput] [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --start [--quick] [--json] [--write]
 //   npm run bench -- --change-path [--checkout DIR] [--json]
 //   npm run bench -- --scaling [--only keys,topics] [--quick] [--json] [--write] [--profile DIR]
@@ -28,6 +29,7 @@ import { failover } from './failover/main.mjs'
 import { goVersion, libraries, startGoSide } from './go-side.mjs'
 import { growth } from './growth.mjs'
 import { assertGuardsHold, missedAims } from './guards.mjs'
+import { handover } from './handover/main.mjs'
 import { largeState } from './large-state.mjs'
 import { messaging } from './messaging/main.mjs'
 import { ourSide } from './our-side.mjs'
@@ -78,7 +80,7 @@ const suitesByOption = {
   commit: ['propagation'],
   keys: ['cost'],
   checkout: ['change-path'],
-  profile: ['propagation', 'messaging', 'cost', 'scaling'],
+  profile: ['propagation', 'messaging', 'cost', 'scaling', 'handover'],
 }
 
 const goSides = {}
@@ -109,6 +111,7 @@ async function runSuite(options) {
   if (options['large-state']) return largeState()
   if (options['ring-stores']) return ringStores(options)
   if (options['deletion-log']) return deletionLogCost()
+  if (options.handover) return handover(options)
   if (options.start) return start(options)
   if (options.release) return sinceRelease(options)
   if (options['change-path']) return changePath(options)
@@ -172,6 +175,7 @@ function optionsOf(args) {
       'large-state': { type: 'boolean', default: false },
       'ring-stores': { type: 'boolean', default: false },
       'deletion-log': { type: 'boolean', default: false },
+      handover: { type: 'boolean', default: false },
       'change-path': { type: 'boolean', default: false },
       start: { type: 'boolean', default: false },
       release: { type: 'boolean', default: false },

@@ -14,6 +14,8 @@ const entries = {
   largeState: 'processes/large-state.ts',
   ringStores: 'processes/ring-stores.ts',
   deletionLog: 'processes/deletion-log.ts',
+  handoverMember: 'handover/member.ts',
+  handoverSocket: 'handover/socket.ts',
 }
 
 /** Bundles the benchmarks, and returns the items and the function that times them. */
@@ -35,4 +37,5 @@ export async function ourSide() {
 }
 
 /** Starts one of the bundled entry points as a process. Call {@link ourSide} first. */
-export const startOurs = (name, options) => startChild(process.execPath, [join(folder, `${name}.mjs`)], options)
+export const startOurs = (name, { flags = [], ...options } = {}) =>
+  startChild(process.execPath, [...flags, join(folder, `${name}.mjs`)], options)

@@ -11,3 +11,9 @@ export function loopbackBytes(): number {
   const [, counts] = /^\s*lo:\s*(.*)$/m.exec(readFileSync('/proc/self/net/dev', 'utf8'))!
   return Number(counts!.trim().split(/\s+/)[0])
 }
+
+/** User plus system CPU time of this process, in milliseconds. */
+export function cpuMs(): number {
+  const { user, system } = process.cpuUsage()
+  return (user + system) / 1000
+}
