@@ -37,6 +37,8 @@ export interface Running {
   member?: Member
   /** Set once the process accepts calls of its users. */
   ring?: Ring | undefined
+  /** The calls of its users that have not settled. */
+  callCount: number
 }
 
 /** `interrupted`: the process has crashed meanwhile. */
@@ -100,7 +102,7 @@ export class Deployment {
     const ended = new Promise<void>((resolve) => {
       end = resolve
     })
-    const running: Running = { process, ended, end }
+    const running: Running = { process, ended, end, callCount: 0 }
     machine.running = running
     ledger.mount(machine.volume)
     this.#crashed.delete(machine.id)
@@ -232,7 +234,7 @@ export class Deployment {
       name: id,
       seeds: this.machines.filter((other) => other !== machine).map(({ host }) => host.address),
       dataDir: role === 'instance' && isKept ? volume.path : hasSpareDataDirs ? '/data' : undefined,
-      logger: this.#loggerOf(id),
+      logger: this.#loggerOf(id, running),
     })
     running.member = member
     const ring = member.ring(ringOf(scene.case), { zone })
@@ -265,13 +267,14 @@ export class Deployment {
     this.#mount(machine, this.#newVolume(machine))
   }
 
-  #loggerOf(id: string): Logger {
+  #loggerOf(id: string, running: Running): Logger {
     const scene = this.#scene
     const { ledger } = scene
     const line = (message: string, fields: unknown): string => `${id} logs "${message}" ${JSON.stringify(fields ?? {})}`
     const detail = (message: string, fields?: unknown): void => scene.detail(() => line(message, fields))
     const warn = (message: string, fields?: Record<string, unknown>): void => {
-      if (ledger.fault.isOn || this.#reportsCrash(fields)) ledger.trace(line(message, fields))
+      const reportsCalls = fields?.code === 'HEARSAY_LEAVE_CUT_SHORT' && running.callCount > 0
+      if (ledger.fault.isOn || reportsCalls || this.#reportsCrash(fields)) ledger.trace(line(message, fields))
       else ledger.violate('no-warning', line(message, fields))
     }
     return { debug: detail, info: detail, warn, error: warn }

@@ -153,6 +153,7 @@ export class Traffic {
     const cancel = running.process.options.system.arm(2 * TIMEOUT_MS, () => {
       if (!ledger.fault.heldSince(startedAtMs)) ledger.violate('no-hang', `${title} has outlasted its timeout`)
     })
+    running.callCount++
     try {
       await call(running.ring, title)
       scene.detail(() => `${title} succeeds`)
@@ -165,6 +166,7 @@ export class Traffic {
       else ledger.violate('no-failed-call', `${title} fails: ${textOf(error)}`)
       return false
     } finally {
+      running.callCount--
       cancel()
     }
   }
