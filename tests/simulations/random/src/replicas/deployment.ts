@@ -51,8 +51,8 @@ export class Deployment {
   readonly hosts: Hosts
   machines: Machine[] = []
   readonly #scene: Scene
-  /** The ids of the machines whose last process has crashed. */
-  readonly #crashed = new Set<string>()
+  /** The ids of the machines whose last process has crashed, or has left while a fault could hide that. */
+  readonly #vanished = new Set<string>()
   #instanceCount = 0
   #volumeCount = 0
 
@@ -105,7 +105,7 @@ export class Deployment {
     const running: Running = { process, ended, end, callCount: 0 }
     machine.running = running
     ledger.mount(machine.volume)
-    this.#crashed.delete(machine.id)
+    this.#vanished.delete(machine.id)
     const outcome = await this.attempt(machine, 'start', HANG_MS, () => this.#run(machine, running, whileJoining))
     if (outcome === 'done' && machine.backup && !ledger.fault.isOn) machine.backup.isRecognizable = true
     if (outcome !== 'failed') return outcome
@@ -146,7 +146,7 @@ export class Deployment {
     if (!machine.running) return
     this.#scene.ledger.trace(`${machine.id} crashes`)
     this.#scene.ledger.count('crashes')
-    this.#crashed.add(machine.id)
+    this.#vanished.add(machine.id)
     this.#scene.stir(3)
     this.#exit(machine, false)
   }
@@ -260,6 +260,7 @@ export class Deployment {
     machine.running!.process.crash()
     machine.running!.end()
     machine.running = undefined
+    if (ledger.fault.isOn) this.#vanished.add(machine.id)
     if (machine.role === 'caller' || each.isKept) return
     // Its data was in memory. After a leave with `handover`, others must have it.
     if (hasLeft && each.hasHandover) ledger.volumes.delete(machine.volume)
@@ -274,16 +275,16 @@ export class Deployment {
     const detail = (message: string, fields?: unknown): void => scene.detail(() => line(message, fields))
     const warn = (message: string, fields?: Record<string, unknown>): void => {
       const reportsCalls = fields?.code === 'HEARSAY_LEAVE_CUT_SHORT' && running.callCount > 0
-      if (ledger.fault.isOn || reportsCalls || this.#reportsCrash(fields)) ledger.trace(line(message, fields))
+      if (ledger.fault.isOn || reportsCalls || this.#reportsVanished(fields)) ledger.trace(line(message, fields))
       else ledger.violate('no-warning', line(message, fields))
     }
     return { debug: detail, info: detail, warn, error: warn }
   }
 
-  /** The manual announces two warnings about a crashed process: that it has not confirmed a leave, and its expiry. */
-  #reportsCrash({ code, peers, forgotten }: Record<string, unknown> = {}): boolean {
-    if (code === 'HEARSAY_RING_INSTANCE_FORGOTTEN') return this.#crashed.has(`${forgotten}`)
-    return code === 'HEARSAY_STORE_NOT_TRANSFERRED' && `${peers}`.split(/, ?/).every((peer) => this.#crashed.has(peer))
+  /** The manual announces two warnings about such a process: that it has not confirmed a leave, and its expiry. */
+  #reportsVanished({ code, peers, forgotten }: Record<string, unknown> = {}): boolean {
+    if (code === 'HEARSAY_RING_INSTANCE_FORGOTTEN') return this.#vanished.has(`${forgotten}`)
+    return code === 'HEARSAY_STORE_NOT_TRANSFERRED' && `${peers}`.split(/, ?/).every((peer) => this.#vanished.has(peer))
   }
 
   #add(id: string, role: Machine['role'], zone: string | undefined): Machine {

@@ -11,6 +11,7 @@ export type Invariant =
   | 'all-read'
   | 'shard-read'
   | 'quorum-write'
+  | 'whole-replica'
   | 'no-failed-call'
   | 'no-failed-move'
   | 'at-most-once'
@@ -178,8 +179,11 @@ export class Ledger extends Journal<Invariant> {
       this.note(id, `destroyed with ${volume.name}`)
       const left = this.#copiesOf(write)
       if (isRestorable && left === 0) write.excuse ??= 'lost'
-      if (!isRestorable) write.isComplete = false
-      if (!isRestorable && left < QUORUM) write.excuse = 'weakened'
+      if (isRestorable) continue
+      // During a move, two copies may be those of a replica and of its successor, which count as one.
+      const mayBeOne = oldCopy !== undefined && this.era === undefined && !write.isComplete
+      if (left < QUORUM || mayBeOne) write.excuse = 'weakened'
+      write.isComplete = false
     }
   }
 
@@ -204,6 +208,13 @@ export class Ledger extends Journal<Invariant> {
   /** The writes that a read must have if it begins now. */
   due(): Write[] {
     return this.writes.filter(({ isAcknowledged, excuse }) => isAcknowledged && excuse === undefined)
+  }
+
+  /** Checks a replica as it answers a read. The other replica of the quorum would usually hide what it lacks. */
+  checkReplica(volume: Volume, key: string): void {
+    const isOnAll = (write: Write): boolean => write.isComplete && write.startedAtMs < this.now - SPREAD_MS
+    const missing = this.due().find((write) => write.key === key && isOnAll(write) && !volume.has(key, write.id))
+    if (missing) this.violate('whole-replica', `${volume.name} answers a read without ${story(missing)}`)
   }
 
   checkRead(invariant: Invariant, what: string, due: readonly Write[], responses: readonly number[][]): void {

@@ -47,6 +47,7 @@ export class Store {
     member.rpc(get).handle(async ({ readId, key }) => {
       this.#runOnce(`read ${readId}`, key)
       await this.#work(scene.case.maxHandlerMs)
+      if (scene.case.hasHandover && key !== undefined) scene.ledger.checkReplica(volume, key)
       const sets = key === undefined ? [...volume.data.values()] : [volume.data.get(key) ?? []]
       const ids = this.isLoading ? [] : sets.flatMap((set) => [...set])
       scene.detail(() => `${volume.name} answers read ${readId} with ${ids.length} writes`)
