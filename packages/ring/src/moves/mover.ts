@@ -247,9 +247,9 @@ class Mover {
       groups.flatMap(({ outgoing }) => outgoing ?? []),
       false,
     )
-    const open = groups.filter(({ outgoing }) => outgoing !== undefined && !sealed.includes(outgoing))
+    const open = groups.filter(({ outgoing }) => outgoing !== undefined && !sealed.includes(outgoing)) // mutant: seal-survivors
     const stopped = await seal(
-      open.flatMap(({ current, outgoing }) => current.filter((id) => id !== outgoing)), // mutant: seal-survivors
+      open.flatMap(({ current, outgoing }) => current.filter((id) => id !== outgoing)),
       true,
     )
     if (this.#link.layout !== layout) throw new Outdated()

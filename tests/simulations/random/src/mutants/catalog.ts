@@ -7,6 +7,7 @@ import { leaseMutants } from '../leases/mutants.ts'
 import { messagingMutants } from '../messaging/mutants.ts'
 import { nodeMutants } from '../nodes/mutants.ts'
 import { outageMutants } from '../outages/mutants.ts'
+import { replicaMutants, ringMutants } from '../replicas/mutants.ts'
 import { routineMutants } from '../routine/mutants.ts'
 import { shardingMutants } from '../sharding/mutants.ts'
 import { membershipMutants } from '../swarm/mutants.ts'
@@ -26,7 +27,8 @@ export const mutantsBySimulation = {
   durability: durabilityMutants,
   clocks: clockMutants,
   routine: routineMutants,
+  replicas: replicaMutants,
 }
 
 /** The mutants that scripted tests kill, by the name of their package. */
-export const mutantsByPackage = { kv: storeMutants }
+export const mutantsByPackage = { kv: storeMutants, ring: ringMutants }

@@ -15,6 +15,8 @@ import { drawNodesCase } from '../nodes/case.ts'
 import { nodesTrial } from '../nodes/trial.ts'
 import { drawOutageCase, scenarioNames } from '../outages/scenarios.ts'
 import { outageTrial } from '../outages/trial.ts'
+import { DEFAULT_STEPS } from '../replicas/case.ts'
+import { replicasTrial } from '../replicas/trial.ts'
 import { quorumTrial } from '../routine/quorum.ts'
 import { writeOrderTrial } from '../routine/write-order.ts'
 import { shardingTrial } from '../sharding/trial.ts'
@@ -41,4 +43,5 @@ serveTrials({
     clocksTrial(name ? { ...clockScenarios[oneOf('scenario', name, clockNames)], seed } : drawClocksCase(seed)),
   routine: (seed, name) =>
     name === 'quorum' ? quorumTrial(seed, seed % 2 === 0 ? 'composed' : 'node') : writeOrderTrial(seed, 5),
+  replicas: (seed) => replicasTrial(seed, { handover: true, stepCount: DEFAULT_STEPS }),
 } satisfies Record<keyof typeof mutantsBySimulation, Trial>)

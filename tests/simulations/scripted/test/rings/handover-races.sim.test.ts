@@ -5,6 +5,7 @@ import { defineRequest } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
 import { upTo } from '../../../../kit/simulation/cluster.ts'
 import {
+  get,
   type Item,
   ReplicatedStore,
   type Store,
@@ -163,6 +164,134 @@ it('a leave does not end without two replicas of one key, which could then never
   await cluster.finish(a.ring.leave())
   await cluster.wait(1000)
   expect([await cluster.staleKeys(), cluster.misplacedKeys(stores)]).toEqual([[], []])
+})
+
+it('a source waits for its running handlers before it is copied', async () => {
+  const { cluster, stores } = await filled(THREE)
+  const slowPut = defineRequest<string>('slow-put')
+  for (const { name, node, data } of stores)
+    node.rpc(slowPut).handle(async (key) => {
+      if (name === 'a') await new Promise<void>((resolve) => cluster.world.schedule(1000, resolve))
+      data.set(key, { key, version: 1 })
+    })
+  await cluster.finish(Promise.all(NEW_KEYS.map((key) => cluster.ring.rpc(slowPut).quorum(key, key))))
+  for (const key of NEW_KEYS) cluster.ledger.set(key, 1)
+  const added = await cluster.add(['d'])
+  await cluster.wait(2000)
+  expect(cluster.misplacedKeys([...stores, ...added])).toEqual([])
+})
+
+it('a write during a move is acknowledged only when a majority of its future replicas has it', async () => {
+  const { cluster, stores } = await filled(THREE)
+  const { gate, options } = gated()
+  gate.close()
+  const d = await cluster.finish(cluster.open('d', options))
+  const joining = d.join()
+  await cluster.wait(1000)
+  await cluster.finish(cluster.ring.moveStatus())
+  cluster.isolate(cluster.gateway, [stores[2], d])
+  const acknowledged: string[] = []
+  for (const key of NEW_KEYS) void cluster.write(key).then(() => acknowledged.push(key))
+  await cluster.wait(20)
+  const early = acknowledged.toSorted()
+  cluster.network.heal()
+  gate.open()
+  await cluster.finish(joining)
+  await cluster.wait(1000)
+  expect(early).toEqual(NEW_KEYS.filter((key) => replicasOf(cluster, key).startsWith('a,b')).sort())
+})
+
+it('a move does not end while a quorum of the old replicas could still answer reads', async () => {
+  const { cluster, stores } = await filled(FIVE)
+  const [a, b, ...others] = stores
+  const reader = await cluster.start('reader', cluster.gateway)
+  const { gate, options } = gated()
+  gate.close()
+  const f = await cluster.finish(cluster.open('f', options))
+  const keys = NEW_KEYS.filter((key) => replicasOf(cluster, key).startsWith('a,b'))
+  void f.join().catch(() => {})
+  await cluster.wait(1000)
+  for (const member of [reader, a, b]) cluster.isolate(member, [cluster.gateway, f, ...others])
+  gate.open()
+  await cluster.wait(10_000)
+  await cluster.finish(Promise.allSettled(keys.map((key) => cluster.write(key))), 60_000)
+  const rpc = reader.node.ring(cluster.definition).rpc(get)
+  const read = async (key: string) => Math.max(...(await rpc.quorum(key, key, { op: 'read' })))
+  expect(keys).not.toEqual([])
+  expect(await cluster.finish(Promise.all(keys.map(read)))).toEqual(keys.map((key) => cluster.ledger.get(key) ?? 0))
+})
+
+it('a minority cannot change the layout, and so undo a move of the majority', async () => {
+  const { cluster, stores } = await filled(FIVE, () => ({ keepOnLeave: true }))
+  const [a, ...others] = stores
+  let batchCount = 0
+  const f = await cluster.finish(cluster.open('f', { hooks: { write: () => void batchCount++ } }))
+  cluster.isolate(a, [cluster.gateway, f, ...others])
+  await cluster.wait(40_000)
+  await cluster.finish(Promise.all([a.ring.leave({ keepEntry: false }).catch(() => {}), f.join()]))
+  batchCount = 0
+  cluster.network.heal()
+  await cluster.wait(40_000)
+  expect(batchCount, 'batches of a second join').toBe(0)
+})
+
+describe('an instance that lacks data', () => {
+  it('answers no read while it cannot refill', async () => {
+    const { cluster, stores } = await filled(THREE, () => ({ keepOnLeave: true }))
+    const [a, b, c] = stores
+    await cluster.kill(a, b)
+    c.data.clear()
+    void cluster.join('a', { keepOnLeave: true, node: { dataDir: '/new' } }).catch(() => {})
+    await cluster.wait(2000)
+    expect(await cluster.finish(cluster.isFresh('key-0').catch(({ code }) => code))).toBe('NO_QUORUM')
+  })
+
+  it('does not refill from one of two other replicas', async () => {
+    const { cluster, stores } = await filled(FIVE, () => ({ keepOnLeave: true }))
+    await cluster.kill(stores[0], stores[1])
+    const joining = cluster.join('a', { keepOnLeave: true, node: { dataDir: '/new' } })
+    expect(
+      await cluster.finish(
+        joining.then(() => 'joined').catch(({ code }) => code),
+        120_000,
+      ),
+    ).toBe('MOVE_BLOCKED')
+  })
+
+  it('refills although it finds its record, if it is not kept', async () => {
+    const withRecord = () => ({ node: { dataDir: '/data' } })
+    const { cluster, stores } = await filled(THREE, withRecord)
+    await cluster.wait(20_000)
+    await cluster.kill(stores[0])
+    stores[0] = await cluster.finish(cluster.join('a', withRecord()))
+    await cluster.wait(1000)
+    expect(cluster.misplacedKeys(stores)).toEqual([])
+  })
+
+  it('refills if its volume is an old copy', async () => {
+    const { cluster, stores } = await filled(THREE, () => ({ keepOnLeave: true }))
+    const { disk } = cluster.hostOf(stores[0]).spawn().options.system
+    const path = '/data/replicas/store/a.json'
+    const [record, data] = [await cluster.finish(disk.readFile(path)), new Map(stores[0].data)]
+    await cluster.finish(Promise.all(NEW_KEYS.map((key) => cluster.write(key))))
+    await cluster.finish(stores[0].node.leave())
+    stores[0].process.crash()
+    const file = await cluster.finish(disk.open(path, 'w'))
+    await cluster.finish(file.writeFile(record).then(() => file.close()))
+    stores[0] = await cluster.finish(cluster.join('a', { keepOnLeave: true, data }))
+    await cluster.wait(1000)
+    expect(cluster.misplacedKeys(stores)).toEqual([])
+  })
+
+  it('refills if keys have moved to it in its absence', async () => {
+    const { cluster, stores } = await filled(FIVE, () => ({ keepOnLeave: true }))
+    const [a, b] = stores
+    await cluster.kill(b)
+    await cluster.finish(a.ring.leave({ keepEntry: false }))
+    stores[1] = await cluster.finish(cluster.join('b', { keepOnLeave: true, data: b.data }))
+    await cluster.wait(2000)
+    expect(cluster.misplacedKeys(stores)).toEqual([])
+  })
 })
 
 it('an instance that is cut off does not take itself for the last one', async () => {

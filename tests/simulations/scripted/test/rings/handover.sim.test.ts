@@ -227,5 +227,5 @@ it('an instance that has not reached its seeds founds no ring', async () => {
   const cluster = await ReplicatedStore.create()
   cluster.gateway.process.crash()
   const blocked = { code: 'MOVE_BLOCKED', message: expect.stringContaining('has not reached a seed') }
-  await expect(cluster.add(['a'])).rejects.toMatchObject(blocked)
+  expect(await cluster.add(['a']).then(undefined, (error: unknown) => error)).toMatchObject(blocked)
 })
