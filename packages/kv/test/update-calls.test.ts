@@ -125,6 +125,9 @@ describe('a function that changes its argument', () => {
     [settings, (value) => value.users.reverse()],
     [settings, (value) => Object.assign(value.limits, { a: 2 })],
     [settings, (value) => (value.limits = { a: 2 })],
+    [settings, (value) => Object.assign(value.limits, { a: 1 })],
+    [settings, (value) => value.users.sort()],
+    [['a'], (list) => list.splice(5, 1)],
   ])('must not return a piece of it: %j, %s', async (stored, fn) => {
     const key = await keyWith(stored)
     await expect(key.update(fn)).rejects.toThrow(/nothing was written.*Return the changed value/)
@@ -142,7 +145,7 @@ describe('a function that changes its argument', () => {
     [[1, 2], (list) => list.splice(0, 1) && list, [2]],
     [[1, 2], (list) => [...list.splice(1)], [2]],
     [{ count: 1 }, (value) => value.count++ && { ...value }, { count: 2 }],
-    [settings, (value) => value.limits, { a: 1 }],
+    [settings, (value) => ({ ...value.limits }), { a: 1 }],
   ])('may return a value that it builds: %j, %s', async (stored, fn, expected) => {
     expect((await (await keyWith(stored)).update(fn)).value).toEqual(expected)
   })

@@ -275,15 +275,18 @@ function trackParts(value: unknown, parts: object[] = []): object[] {
   return parts
 }
 
-/** Throws VALUE_INVALID if a function has changed its argument, the first of `parts`, and returned a piece of it. */
+/**
+ * Throws VALUE_INVALID if a function has returned a piece of its argument, the first of `parts`, or has changed it and
+ * returned a primitive. A piece is refused even without a change, as after sorting a list that was sorted already.
+ */
 function assertChangeReturned(name: string, stored: Uint8Array, parts: readonly object[], result: unknown): void {
   if (parts.length === 0 || result === parts[0]) return
   const has = (part: object): boolean =>
     part === result || (!(part instanceof Uint8Array) && Object.values(part).includes(result))
-  if ((Object(result) === result && !spliced.has(result!) && !parts.some(has)) || !hasChanged(parts[0]!, stored)) return
+  if (Object(result) === result ? !spliced.has(result!) && !parts.some(has) : !hasChanged(parts[0]!, stored)) return
   throw new KvError(
     'VALUE_INVALID',
-    `${shown(name)}: nothing was written, because the update function changed its argument, but returned a primitive, a part of it, or what it removed. Return the changed value: (list) => { list.splice(1, 1); return list }. To store only that part, return a copy of it.`,
+    `${shown(name)}: nothing was written, because the update function returned a part of its argument or what it removed, or changed it and returned a primitive. Return the changed value: (list) => { list.splice(1, 1); return list }. To store only that part, return a copy of it.`,
   )
 }
 
