@@ -1,5 +1,5 @@
 /** Decides which other members are meant to have this member's writes, whether or not they are listed. */
-import type { MemberEvent, Memberlist } from '@hearsay/membership'
+import type { Member, MemberEvent, Memberlist } from '@hearsay/membership'
 import type { Messaging } from '@hearsay/messaging'
 import { runsHearsay } from '@hearsay/runtime/internal'
 import type { ClusterLink } from '../store/cluster-link.ts'
@@ -74,11 +74,19 @@ export class ExpectedMembers {
    */
   haveExited(peers: readonly Peer[]): boolean | undefined {
     const { writeCount, writesAtLastLeave } = this.#link
-    // A member that is not one of its seeds wrote for others. If one of them has left since, the cluster is stopping.
-    const isJob = this.#memberlist.seeds.areAllOthers && writesAtLastLeave !== writeCount
+    // A member that is not one of its seeds wrote for others. If one of them has left since, the cluster is stopping,
+    // unless its seeds have crashed: then that was just another job.
+    const isJob = this.#memberlist.seeds.areAllOthers && (writesAtLastLeave !== writeCount || this.#areLastSeeds(peers))
     if (peers.some(({ isHearsay }) => isJob || !isHearsay)) return false
     const results = peers.map(({ address }) => this.#refuses(address))
     return results.includes(false) ? false : results.includes(undefined) ? undefined : true
+  }
+
+  #areLastSeeds(peers: readonly Peer[]): boolean {
+    const isSeed = ({ address }: { readonly address: string }): boolean => this.#memberlist.seeds.includes(address)
+    const isOtherSeed = (member: Member): boolean =>
+      member.status !== 'dead' && isSeed(member) && !peers.some((peer) => peer.member === member.name)
+    return peers.some(isSeed) && !this.#memberlist.members().some(isOtherSeed)
   }
 
   #refuses(address: string): boolean | undefined {

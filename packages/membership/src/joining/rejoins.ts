@@ -142,7 +142,7 @@ export class Rejoins {
       const { name = '', missingSinceMs = now } = history
       if (leavesPeers && (!isAliveThere || isOtherCluster(context, state, address, missingSinceMs, name)))
         decline(`the seed at ${address} has not restarted`)
-      else if (purpose === 'last' && !hasStayingMember(context, state) && (leavesPeers || !isAliveThere))
+      else if (purpose === 'last' && !hasStayingMember(context, state) && !isAliveThere)
         decline(`the members at ${address} have left`)
       else if (this.groups.mayJoin(address, state, now)) proceed()
       else decline(`${address} leads to a separate group of servers`)

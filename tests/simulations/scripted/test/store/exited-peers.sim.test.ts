@@ -84,6 +84,32 @@ describe.each(['direct', 'gossip'] as const)('with %s replication', (replication
     expect([await isPropagatedWithin(job, 60_000), await leave(job)]).toEqual([false, true])
   })
 
+  it('a job whose server has exited rejects its leave, although another job leaves with it', async () => {
+    const { cluster, members, untilDead, write } = await start('job', 'idle')
+    const [a, job, idle] = members
+    a.process.crash()
+    await untilDead(job, 'a')
+    await write(job)
+    const leaves = [idle, job].map(({ node }) => losesWrites(node.leave()))
+    expect(await cluster.finish(Promise.all(leaves))).toEqual([false, true])
+  })
+
+  it.each([0, 100])(
+    'a seed that restarts within a second gets the writes of two leavers, %i ms apart',
+    async (gapMs) => {
+      const cluster = new Cluster()
+      const a = await cluster.start('a', undefined, { replication })
+      const leavers = [await cluster.start('b', a, { replication }), await cluster.start('c', a, { replication })]
+      await cluster.finish(a.node.leave({ timeoutMs: 100 }))
+      for (const { node } of leavers) await cluster.finish(node.kv.key(defineKey(node.name)).set(1))
+      const seed = await cluster.start('a', undefined, { replication })
+      const first = leavers[0]!.node.leave()
+      await cluster.wait(gapMs)
+      await cluster.finish(Promise.all([first, leavers[1]!.node.leave()]))
+      expect(seed.node.kv.keys()).toEqual(['b', 'c'])
+    },
+  )
+
   it('waits for a peer that has fallen silent, and the leave rejects', async () => {
     const { cluster, members, untilDead, write, leave, isPropagatedWithin } = await start('b')
     const [a, b] = members
