@@ -1,4 +1,5 @@
 // The tables that remember peers, deletions and changes keep to their limits, and forget what has ended.
+import { MAX_COMPARED_PEERS } from '@hearsay/runtime/internal'
 import { describe, expect, it, vi } from 'vitest'
 import {
   AntiEntropy,
@@ -6,6 +7,7 @@ import {
   type ComparisonInput,
   MAX_DISAGREEMENTS,
 } from '../src/anti-entropy/anti-entropy.ts'
+import { MAX_UNAPPLIED_KEYS, UnappliedPairs } from '../src/anti-entropy/unapplied-pairs.ts'
 import { MAX_COMPARED_TYPES } from '../src/connections/messages.ts'
 import { asUnixMs, register } from '../src/index.ts'
 import { encodePair } from '../src/replica/codec.ts'
@@ -14,6 +16,9 @@ import { Deletions } from '../src/replica/unknown-deletions.ts'
 import { PairQueue } from '../src/store/pair-queue.ts'
 import { Receiver } from '../src/store/receiver.ts'
 import { MAX_RETRY_HOLD_MS, RetryQueues } from '../src/store/retry-queues.ts'
+import { PeerClocks } from '../src/store/warnings.ts'
+import { Fragments, fragmentsOf, MAX_FRAGMENT_BYTES, MAX_WRITES_MESSAGE_BYTES } from '../src/sync/messages.ts'
+import { MAX_TRACKED_MEMBERS, WriteLog } from '../src/sync/write-log.ts'
 import { Counters } from '../src/telemetry/metrics.ts'
 import { START } from './machine-peer.ts'
 import { VirtualSystem } from './virtual-system.ts'
@@ -209,4 +214,42 @@ describe('the receiver', () => {
     const gossip = start(false)
     for (let round = 0; round < 2; round++) expect(await gossip([...keys(50), '49'])).toEqual(keys(50))
   })
+})
+
+it('the write log forgets the progress of the oldest member beyond MAX_TRACKED_MEMBERS', () => {
+  const log = new WriteLog({ size: 0, entry: () => undefined }, () => 1)
+  for (const member of keys(MAX_TRACKED_MEMBERS + 1)) log.delivered(member, 0, 1)
+  expect([log.countOf('0'), log.countOf('1')]).toEqual([0, 1])
+})
+
+it('the clock samples forget the oldest peer beyond MAX_COMPARED_PEERS', () => {
+  const clocks = new PeerClocks()
+  for (const writer of keys(MAX_COMPARED_PEERS + 1)) clocks.aheadOf(writer, now, 0, now)
+  // A repeated timestamp is ignored only if the peer is remembered.
+  expect(['1', '0'].map((writer) => clocks.aheadOf(writer, now, 0, now))).toEqual([undefined, 0])
+})
+
+describe('a fragmented message', () => {
+  const [first, middle] = fragmentsOf({ type: 'queued', pairs: new Uint8Array(2 * MAX_FRAGMENT_BYTES) })
+
+  it('is rejected if a fragment exceeds MAX_FRAGMENT_BYTES', () => {
+    expect(() => new Fragments().add(Buffer.concat([first!, Uint8Array.of(0)]))).toThrow('too large')
+  })
+
+  it('is rejected with more fragments than MAX_WRITES_MESSAGE_BYTES needs, however small they are', () => {
+    const fragments = new Fragments()
+    const tiny = middle!.subarray(0, 3)
+    fragments.add(first!)
+    for (let count = 2; count * MAX_FRAGMENT_BYTES <= MAX_WRITES_MESSAGE_BYTES; count++) fragments.add(tiny)
+    expect(() => fragments.add(tiny)).toThrow('too large')
+  })
+})
+
+it('at most MAX_UNAPPLIED_KEYS rejected keys are fetched again', () => {
+  const pairs = new UnappliedPairs()
+  // The surplus makes up for keys whose hashes collide.
+  for (const key of keys(MAX_UNAPPLIED_KEYS + 100))
+    pairs.rejected(key, { member: 'a', codecId: 'c', awaits: 'capacity' })
+  pairs.review(Number.POSITIVE_INFINITY)
+  expect(pairs.wanted.size).toBe(MAX_UNAPPLIED_KEYS)
 })

@@ -1,19 +1,11 @@
 /** Random steps for the stateful classes that a small cluster does not reach, or does not drive to their limits. */
 import { deepStrictEqual as equal, ok } from 'node:assert'
-import { MAX_COMPARED_PEERS } from '@hearsay/runtime/internal'
-import { fieldsOf } from '../../../tests/kit/private-fields.ts'
-import { AckTimeout } from '../src/connections/ack-timeout.ts'
-import { TypeFilter } from '../src/dskit/type-filter.ts'
 import { asUnixMs, KvError, KvStore, lastWriterMap, register } from '../src/index.ts'
 import { PublishedState } from '../src/published/published-state.ts'
 import { PUBLISHED_PREFIX } from '../src/replica/reserves.ts'
-import { EncodeAhead } from '../src/store/encode-ahead.ts'
 import { RetryQueues } from '../src/store/retry-queues.ts'
-import { PeerClocks } from '../src/store/warnings.ts'
 import type { Channel } from '../src/sync/channel.ts'
-import { Fragments, fragmentsOf, MAX_FRAGMENT_BYTES } from '../src/sync/messages.ts'
 import { ChunkedMap } from '../src/values/chunked-map.ts'
-import { MultiClient } from '../src/wrappers.ts'
 import { Member, pairOf, ring, stateWith } from './dskit-member.ts'
 import { mapType, Peer, START, stateOf } from './machine-peer.ts'
 import { VirtualSystem } from './virtual-system.ts'
@@ -21,8 +13,8 @@ import { VirtualSystem } from './virtual-system.ts'
 /** The steps of a history, by name. Each takes a random number, from which it derives its arguments. */
 export type Steps = Record<string, (pick: number) => unknown>
 
-/** `roots` returns the objects to check. It also checks the invariants that need a record of the history. */
-type Subject = [roots: () => readonly object[], steps: Steps]
+/** `check` runs after every step. */
+export type Subject = [check: () => void, steps: Steps]
 
 export const choose = <T>(items: readonly T[], pick: number): T => items[pick % items.length]!
 
@@ -31,12 +23,30 @@ const logger = { warn() {} }
 /** A store may reject a call, and must leave the invariants intact then too. */
 const attempt = (call: Promise<unknown>): Promise<unknown> => call.catch((error) => ok(error instanceof KvError, error))
 
-/** By the names of the classes that each one reaches in every history. */
+interface Timed {
+  readonly earliestExpiryMs?: number
+  readonly oldestTombstoneMs?: number
+}
+
+function checkChunkedMap(map: ChunkedMap<Timed>): void {
+  const entries = [...map.entries()]
+  equal(map.size, entries.length)
+  ok(entries.every(([name, value]) => map.get(name) === value))
+  equal(
+    Array.from(map.sorted(), ([name]) => name).join(),
+    entries
+      .map(([name]) => name)
+      .sort()
+      .join(),
+  )
+  for (const time of ['earliestExpiryMs', 'oldestTombstoneMs'] as const)
+    equal(map[time], Math.min(...entries.map(([, value]) => value[time] ?? Number.POSITIVE_INFINITY)))
+}
+
 export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>> = {
-  async 'ForeignEntries, EntryOrigins, DskitServers'() {
+  async ForeignEntries() {
     const member = new Member()
     const { store, delegate, system } = member
-    const foreign = fieldsOf<{ machine: Peer['machine'] }>(store).machine.foreignEntries
     const keyOf = (pick: number): string => choose(['ring', 'other'], pick)
     const nameOf = (pick: number): string => choose(['s1', 'old', 'own', 'marked'], pick >> 2)
     const servers = [{}, { s1: 'alive' }, { s1: 'suspect' }, { s2: 'alive' }, { s1: 'suspect', s2: 'alive' }]
@@ -44,7 +54,7 @@ export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>
     const snapshots = [store.snapshot()]
     const edit = (pick: number) => attempt(store.update(keyOf(pick), ring, (old) => old.set(nameOf(pick), pick)))
     return [
-      () => [foreign, fieldsOf<{ servers: object }>(store.link).servers],
+      () => store.assertInvariants(),
       {
         servers: (pick) => member.setServers(choose(servers, pick)),
         receive: (pick) => member.receive(choose(['s1', 's2'], pick >> 4), stateWith(keyOf(pick), nameOf(pick))),
@@ -63,7 +73,7 @@ export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>
           await member.setServers({})
           await attempt(store.delete(`k${pick}`))
         },
-        claim: (pick) => foreign.claim(keyOf(pick), nameOf(pick)),
+        claim: (pick) => store.adopt(keyOf(pick), nameOf(pick)),
         delete: (pick) => attempt(store.delete(keyOf(pick))),
         save: () => snapshots.push(store.snapshot()),
         restore: (pick) => store.restore(choose(snapshots, pick)),
@@ -73,7 +83,7 @@ export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>
     ]
   },
 
-  'Restorer, LocalWriter'() {
+  Restorer() {
     let setBackMs = 0
     const peer = new (class extends Peer {
       override get wallNow() {
@@ -91,7 +101,7 @@ export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>
       peer.handle({ kind: 'restore', pairs: [pair(pick), pair(pick ^ 17), pair(pick ^ 34)], takenAt: ago(pick) })
     const undeclared = [...types]
     return [
-      () => [peer.machine],
+      () => peer.machine.assertInvariants(),
       {
         restore,
         restoreMore: restore,
@@ -108,7 +118,7 @@ export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>
     ]
   },
 
-  'Channel, Fragments'() {
+  Channel() {
     const system = new VirtualSystem()
     const peers = { names: () => [], send: () => new Promise<void>(() => {}) }
     const sides = ['a', 'b'].map((writer) => {
@@ -123,15 +133,14 @@ export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>
       const { channel, store } = choose(sides, from + 1)
       if (message && !channel.receive(message)) store.delegate().onPeerMessage(message, 'peer')
     }
-    function roots(): object[] {
+    function check(): void {
       for (const [index, side] of sides.entries()) {
         const { sentCount } = side.channel
-        ok(sentCount >= side.sentCount)
+        ok(sentCount >= side.sentCount && sentCount <= side.written.length)
         side.sentCount = sentCount
         equal(side.order.count(), side.written.length)
         for (const key of side.written.slice(0, sentCount)) ok(choose(sides, index + 1).store.get(key), key)
       }
-      return sides.map(({ channel }) => channel)
     }
     function write(pick: number, sizeBytes: number): Promise<unknown> {
       const { store, writer, written } = choose(sides, pick)
@@ -143,11 +152,11 @@ export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>
       for (let turn = 0; turn < turns; turn++) {
         carry(turn)
         await system.settle()
-        roots()
+        check()
       }
     }
     return [
-      roots,
+      check,
       {
         write: (pick) => write(pick, choose([1, 1, 50_000], pick >> 2)),
         carry,
@@ -167,28 +176,6 @@ export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>
     ]
   },
 
-  Fragments() {
-    const fragments = new Fragments()
-    const [first, middle, last] = fragmentsOf({ type: 'queued', pairs: new Uint8Array(2 * MAX_FRAGMENT_BYTES) })
-    function add(fragment: Uint8Array): void {
-      try {
-        fragments.add(fragment)
-      } catch (error) {
-        ok(String(error).includes('too large'), error as Error)
-      }
-    }
-    return [
-      () => [fragments],
-      {
-        add: (pick) => add(choose([first!, first!, middle!, last!], pick)),
-        addOversized: () => add(Buffer.concat([middle!, Uint8Array.of(0)])),
-        addMany(pick) {
-          for (let count = pick % 1500; count > 0; count--) add(middle!.subarray(0, 3))
-        },
-      },
-    ]
-  },
-
   PublishedState() {
     const system = new VirtualSystem()
     const kv = new KvStore({ system, logger, maxStateBytes: 10_000 })
@@ -204,7 +191,7 @@ export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>
     const settled = (call: Promise<unknown>) => attempt(call).then(() => system.settle())
     const publish = (pick: number) => settled(state.publish(keyOf(pick), 'x'.repeat(choose([1, 1, 20_000], pick >> 2))))
     return [
-      () => [state],
+      () => state.assertInvariants(),
       {
         publish,
         publishMore: publish,
@@ -228,32 +215,17 @@ export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>
     ]
   },
 
-  MultiClient() {
-    const system = new VirtualSystem()
-    const stores = { small: new KvStore({ system, logger, maxKeys: 1 }), large: new KvStore({ system, logger }) }
-    const client = new MultiClient({ stores, primary: 'large', mirror: true, logger })
-    return [
-      () => [client],
-      {
-        write: (pick) => attempt(client.update(`k${pick % 3}`, register, (old) => old.set(pick))),
-        configure: (pick) => client.configure({ primary: choose(['small', 'large', ''], pick), mirror: pick % 4 > 0 }),
-      },
-    ]
-  },
-
   RetryQueues() {
     const system = new VirtualSystem()
     const queues = new RetryQueues(system)
     /** The retries that have not released their key, in order. Those that hold it have `release`. */
     const retries: { key: string; release?: () => void }[] = []
-    function roots(): object[] {
+    function check(): void {
       const keys = [...new Set(retries.map(({ key }) => key))].sort()
-      equal([...fieldsOf<{ tails: Map<string, unknown> }>(queues).tails.keys()].sort(), keys)
       equal(retries.flatMap(({ key, release }) => (release ? [key] : [])).sort(), keys)
-      return [queues]
     }
     return [
-      roots,
+      check,
       {
         acquire(pick) {
           const retry: (typeof retries)[number] = { key: `k${pick % 3}` }
@@ -270,75 +242,20 @@ export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>
     ]
   },
 
-  TypeFilter() {
-    const system = new VirtualSystem()
-    const store = { stateBytes: () => 1000, storedCodecIds: () => ['own'] }
-    const filter = new TypeFilter({ ...store, goCodecIds: [], system, isReached: () => false })
-    const members = { memberCount: () => 3, memberNames: () => ['m1', 'm2'], incarnationOf: () => 2 ** 31 }
-    filter.attach({ ...members, broadcast() {} })
-    return [
-      () => [filter],
-      {
-        gossip(pick) {
-          for (let count = pick % 20; count > 0; count--) filter.gossip(new Uint8Array(1))
-        },
-        wait: (pick) => system.advance(choose([100, 1000, 60_000], pick)),
-      },
-    ]
-  },
-
-  EncodeAhead() {
-    const system = new VirtualSystem()
-    const turns: (() => void)[] = []
-    const ahead = new EncodeAhead({
-      system: Object.assign(system, { afterIo: (turn: () => void) => void turns.push(turn) }),
-      sliceMs: 0,
-      encode: () => [1, 2].values(),
-    })
-    return [
-      () => [ahead],
-      {
-        change: () => ahead.changed(),
-        turn: () => turns.shift()?.(),
-        wait: () => system.advance(1000),
-        close: (pick) => pick % 4 === 0 && ahead.close(),
-      },
-    ]
-  },
-
-  'PeerClocks, AckTimeout'() {
-    const [clocks, timeout] = [new PeerClocks(), new AckTimeout()]
-    const names = (pick: number, limit: number): string[] =>
-      Array.from({ length: pick % limit }, (_, index) => `m${(pick + index) % (2 * limit)}`)
-    let now = 0
-    return [
-      () => [clocks, timeout],
-      {
-        write(pick) {
-          now += 2000
-          for (const name of names(pick, MAX_COMPARED_PEERS)) clocks.aheadOf(name, now, now, asUnixMs(now))
-        },
-        sample: (pick) => timeout.sample(pick % 5000, pick % 7),
-      },
-    ]
-  },
-
-  'ChunkedMap, SortedSlots'() {
-    const versions = [ChunkedMap.empty<object>().with([['first', {}]])]
-    Array.from(versions[0]!.sorted())
-    function change(pick: number, valueAt: (number: number) => object | undefined): void {
+  ChunkedMap() {
+    const versions = [ChunkedMap.empty<Timed>().with([['first', {}]])]
+    function change(pick: number, valueAt: (number: number) => Timed | undefined): void {
       const numbers = Array.from({ length: choose([1, 40, 1100], pick >> 4) }, (_, index) => (pick % 97) + index)
       const base = choose([versions.at(-1)!, choose(versions, pick >> 8)], pick >> 12)
       versions.push(base.with(numbers.map((number) => [`n${number}`, valueAt(number)])))
     }
     return [
       // Versions share nodes, so a change must also leave the one before it intact.
-      () => versions.slice(-2),
+      () => versions.slice(-2).forEach(checkChunkedMap),
       {
         set: (pick) => change(pick, (number) => ({ earliestExpiryMs: (pick + number) % 1000 })),
         bury: (pick) => change(pick, (number) => ({ oldestTombstoneMs: (pick + number) % 1000 })),
         remove: (pick) => change(pick, () => undefined),
-        sort: () => Array.from(versions.at(-1)!.sorted()),
       },
     ]
   },

@@ -1,6 +1,7 @@
-// Goal: the invariants that the stateful classes state beside their fields hold after every step. Method: random
+// Goal: counters equal a recount, indexes agree, and pending work has a timer, after every step. Method: random
 // histories of a small cluster on virtual time, of single tables with items large enough to reach their limits,
-// and of the parts that such a cluster does not reach.
+// and of the parts that such a cluster does not reach. A class without `assertInvariants` is checked from outside.
+import { sumOf } from '@hearsay/runtime/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
@@ -8,22 +9,41 @@ import { AntiEntropy } from '../src/anti-entropy/anti-entropy.ts'
 import { UnappliedPairs } from '../src/anti-entropy/unapplied-pairs.ts'
 import { AckTimeout } from '../src/connections/ack-timeout.ts'
 import { PeerLink, type Pending } from '../src/connections/peer-link.ts'
-import { Backlog } from '../src/gossip/backlog.ts'
+import { Backlog, MAX_WAITING_CHANGE_BYTES } from '../src/gossip/backlog.ts'
 import { asUnixMs, counter, KvError, type KvStoreOptions, lastWriterMap, orSet, register } from '../src/index.ts'
 import { DeletionLog } from '../src/replica/deletion-log.ts'
 import { BucketDigests } from '../src/replica/digests.ts'
-import { PrefixIndex } from '../src/replica/prefix-index.ts'
 import { PUBLISHED_PREFIX } from '../src/replica/reserves.ts'
-import { UndeclaredPairs } from '../src/replica/unmerged-pairs.ts'
+import { MAX_UNDECLARED_BYTES, UndeclaredPairs } from '../src/replica/unmerged-pairs.ts'
 import { PairQueue, type QueuedPair } from '../src/store/pair-queue.ts'
-import { WriteLog } from '../src/sync/write-log.ts'
-import { RecentChanges } from '../src/tree/recent-changes.ts'
+import { MAX_LOGGED_BYTES, WriteLog } from '../src/sync/write-log.ts'
+import { Counter } from '../src/values/counter.ts'
+import { isLive } from '../src/values/counts.ts'
+import { type Part, PartMap } from '../src/values/part-map.ts'
 import { ComposedMembers, type Member } from './composed-members.ts'
-import { choose, type Steps, subjects } from './invariant-subjects.ts'
-import { checkInvariants, checks } from './invariants.ts'
+import { choose, type Steps, type Subject, subjects } from './invariant-subjects.ts'
 import { START, stickyType } from './machine-peer.ts'
 
 const history = (length: number) => fc.array(fc.tuple(fc.nat(), fc.nat()), { maxLength: length, size: 'max' })
+
+/** Recounts the totals that a value keeps from one version to the next. */
+function checkTotals(value: unknown): void {
+  if (value instanceof Counter)
+    expect(value.value).toBe(
+      sumOf([...value.counts.values()].filter(isLive), (count) => count.added - count.subtracted),
+    )
+  if (!(value instanceof PartMap)) return
+  const parts = Array.from(value.parts.entries(), ([, part]): Part<unknown> => part)
+  expect([value.visibleCount, value.tombstoneCount, value.itemCount]).toEqual([
+    sumOf(parts, ({ isVisible }) => Number(isVisible)),
+    sumOf(parts, ({ tombstoneCount }) => tombstoneCount),
+    sumOf(parts, ({ itemCount }) => itemCount),
+  ])
+  for (const { earliestWriteMs, latestWriteMs } of parts) {
+    expect(earliestWriteMs).toBeGreaterThanOrEqual(value.earliestWriteMs)
+    expect(latestWriteMs).toBeLessThanOrEqual(value.latestWriteMs)
+  }
+}
 
 describe('a store in a cluster', () => {
   const map = lastWriterMap()
@@ -59,7 +79,6 @@ describe('a store in a cluster', () => {
   }
 
   it('keeps its invariants through writes, deletions, faults, restarts and leaves', async () => {
-    const checked = new Set<string>()
     const property = fc.asyncProperty(history(40), fc.nat(), async (steps, setup) => {
       const cluster = new ComposedMembers(setup % 4 > 0)
       const store = { ...options, notifyIntervalMs: choose([0, 500], setup >> 2) }
@@ -98,22 +117,21 @@ describe('a store in a cluster', () => {
           members[index] = member
         },
       }
-      // An element that expires leaves a larger tombstone. These values also make every run reach every class.
+      // An element that expires leaves a larger tombstone.
       await cluster.finish(member.store.update('c', set, (old) => old.add('p', { ttlMs: 300 })))
       await cluster.finish(member.store.update('d', counter, (old) => old.add(1)))
       await cluster.wait(400)
       member.store.keys('c')
-      checkInvariants(member.replication, checked)
+      member.store.assertInvariants()
       for (const [step, pick] of steps) {
         member = choose(members, step >> 8)
         await choose(Object.values(actions), step)(pick)
         await cluster.wait(choose([0, 1, 3, 50, 700, 5000], step >> 12))
-        checkInvariants(choose([member, ...members], step >> 16).replication, checked)
+        for (const { store } of members) store.assertInvariants()
       }
+      for (const { store } of members) for (const key of store.keys()) checkTotals(store.get(key))
     })
     await fc.assert(property, { numRuns: runs(50, 5), endOnFailure: true })
-    const elsewhere = Object.keys(subjects).flatMap((names) => names.split(', '))
-    expect(Object.keys(checks).filter((name) => !checked.has(name) && !elsewhere.includes(name))).toEqual([])
   }, 60_000)
 })
 
@@ -139,7 +157,7 @@ describe('a table at its limits', () => {
       payload: bytes(pick, mostBytes),
     }) as const
 
-  const tables: Record<string, () => [table: object, steps: Steps]> = {
+  const tables: Record<string, () => Subject> = {
     PeerLink() {
       const sent: Pending[] = []
       const link = new PeerLink('peer', new AckTimeout(), (pending) => sent.push(pending))
@@ -147,7 +165,7 @@ describe('a table at its limits', () => {
       const send = (pick: number) =>
         link.send({ payload: bytes(pick, 3_000_000), receipt: pick % 3, relayHops: (pick >> 2) % 2 }, now)
       return [
-        link,
+        () => link.assertInvariants(),
         {
           send,
           sendMore: send,
@@ -160,44 +178,55 @@ describe('a table at its limits', () => {
         },
       ]
     },
-    RecentChanges() {
-      const recent = new RecentChanges()
-      let now = 0
-      return [
-        recent,
-        {
-          add: (pick) => recent.add(changeOf(pick, 1_000_000), now),
-          addLarge: (pick) => recent.add(changeOf(pick, 3_000_000), now),
-          take: (pick) => recent.take(bytes(pick, 1_000_000), now),
-          wait: (pick) => (now += pick % 3000),
-        },
-      ]
-    },
     WriteLog() {
       const log = new WriteLog({ size: 0, entry: () => undefined }, () => 1)
       log.keepWrites()
-      const upTo = (pick: number): number => pick % (log.count + 1)
-      return [
-        log,
-        {
-          add: (pick) => log.add(changeOf(pick, 1_100_000), 'c', 0),
-          read: (pick) => log.writesAfter(upTo(pick)),
-          confirm: (pick) => log.confirmed(keyOf(pick), upTo(pick >> 4)),
-          deliver(pick) {
-            for (let index = pick % 700; index > 0; index--) log.delivered(`${pick} ${index}`, 0, upTo(pick))
-          },
-        },
-      ]
+      const sizes: number[] = []
+      const add = (pick: number): void => {
+        const change = changeOf(pick, 1_100_000)
+        log.add(change, 'c', 0)
+        sizes.push(change.payload.length + 192)
+      }
+      // The log has exactly the latest writes that fit.
+      const check = (): void => {
+        for (let count = 0; count <= sizes.length; count++) {
+          const later = sizes.slice(count)
+          const fits = sumOf(later, (size) => size) <= MAX_LOGGED_BYTES
+          expect(log.writesAfter(count)?.map(({ payload }) => payload.length + 192)).toEqual(fits ? later : undefined)
+        }
+      }
+      return [check, { add }]
     },
     Backlog() {
       const backlog = new Backlog()
-      const add = (pick: number) => backlog.add({ ...changeOf(pick, pool.length), onFinished() {} })
-      return [backlog, { add, addMore: add, next: () => backlog.next(), reset: () => backlog.resetNewBytes() }]
+      const waiting = new Set<object & { payload: Uint8Array }>()
+      const fresh = new Set<object>()
+      const add = (pick: number): void => {
+        const item = { ...changeOf(pick, pool.length), onFinished: (): void => void waiting.delete(item) }
+        waiting.add(item)
+        if (item.class === 'local') fresh.add(item)
+        backlog.add(item)
+      }
+      const reset = (): void => {
+        backlog.resetNewBytes()
+        fresh.clear()
+      }
+      const check = (): void => {
+        expect(backlog.newBytes).toBe(sumOf(waiting, (item) => (fresh.has(item) ? item.payload.length : 0)))
+        expect(sumOf(waiting, ({ payload }) => payload.length)).toBeLessThanOrEqual(MAX_WAITING_CHANGE_BYTES)
+      }
+      return [check, { add, addMore: add, next: () => backlog.next()?.onFinished('transmitted'), reset }]
     },
     UndeclaredPairs() {
       const pairs = new UndeclaredPairs()
+      const check = (): void => {
+        expect(pairs.bytes).toBe(
+          sumOf(pairs.byKey.values(), ({ key, codecId, value }) => 2 * (key + codecId).length + value.length + 128),
+        )
+        expect(pairs.bytes).toBeLessThanOrEqual(MAX_UNDECLARED_BYTES)
+      }
       return [
-        pairs,
+        check,
         {
           set: (pick) => pairs.set(pairOf(pick, 1_100_000), asUnixMs(START)),
           setSmall: (pick) => pairs.set(pairOf(pick, 400_000), asUnixMs(START)),
@@ -207,14 +236,28 @@ describe('a table at its limits', () => {
     },
     PairQueue() {
       const queue = new PairQueue(2, 3000)
+      const unreleased = new Set<QueuedPair>()
       const held: QueuedPair[] = []
-      const push = (pick: number) => queue.push({ pair: pairOf(pick, 1000), channel: 'broadcast', member: undefined })
+      const push = (pick: number): void => {
+        const item = { pair: pairOf(pick, 1000), channel: 'broadcast', member: undefined } as const
+        if (queue.push(item)) unreleased.add(item)
+      }
+      const release = (item: QueuedPair): void => {
+        queue.release(item)
+        expect(unreleased.delete(item)).toBe(true)
+      }
       const take = (pick: number): void => {
         const item = queue.take()
-        if (item && pick % 2 === 0) queue.release(item)
+        const isReady = ({ pair }: QueuedPair): boolean => held.every((each) => each.pair.key !== pair.key)
+        expect(item ? isReady(item) : ![...unreleased].some(isReady)).toBe(true)
+        if (item && pick % 2 === 0) release(item)
         else if (item) queue.hold(held[held.push(item) - 1]!)
       }
-      return [queue, { push, pushMore: push, take, release: () => held.length > 0 && queue.release(held.shift()!) }]
+      const check = (): void => {
+        const sizeBytes = sumOf(unreleased, ({ pair }) => pair.value.length + 2 * pair.key.length + 64)
+        expect([queue.size, queue.bytes]).toEqual([unreleased.size, sizeBytes])
+      }
+      return [check, { push, pushMore: push, take, release: () => held.length > 0 && release(held.shift()!) }]
     },
     DeletionLog() {
       const [log, other] = [new DeletionLog(16), new DeletionLog(8)]
@@ -223,38 +266,22 @@ describe('a table at its limits', () => {
         for (const part of 'pqr')
           to.add(`k${pick % 23}`, { part, upTo: pick % 7, atMs: START + (pick % 1000) }, wallNow)
       }
+      // A log that is built from the encoding has a new count, filter and digests.
+      const check = (): void => {
+        const rebuilt = new DeletionLog()
+        rebuilt.merge(log.encode(), wallNow)
+        const found = (each: DeletionLog) => Array.from({ length: 23 }, (_, index) => each.find(`k${index}`, 'q'))
+        expect([log.size, log.sums().join(), found(log)]).toEqual([rebuilt.size, rebuilt.sums().join(), found(rebuilt)])
+        expect(log.size).toBeLessThanOrEqual(16)
+        expect(log.latestMs).toBeGreaterThanOrEqual(rebuilt.latestMs)
+      }
       return [
-        log,
+        check,
         {
           add: (pick) => add(log, pick),
           addElsewhere: (pick) => add(other, pick),
           merge: () => log.merge(other.encode(), wallNow),
           remove: (pick) => log.remove(`k${pick % 23}`, 'p'),
-          digest: () => log.sums(),
-        },
-      ]
-    },
-    PrefixIndex() {
-      const index = new PrefixIndex()
-      const stored = new Set<string>()
-      const toggle = (pick: number): void => {
-        for (let number = pick % 900; number < (pick % 900) + 200; number++) {
-          const key = String(number)
-          if (stored.delete(key)) index.delete(key)
-          else if (stored.add(key)) index.add(key)
-        }
-      }
-      return [index, { toggle }]
-    },
-    UnappliedPairs() {
-      const pairs = new UnappliedPairs()
-      return [
-        pairs,
-        {
-          reject: (pick) => pairs.rejected(keyOf(pick), { member: `m${pick % 2}`, codecId: 'c', awaits: 'capacity' }),
-          accept: (pick) => pairs.accepted(keyOf(pick), choose(['m0', undefined], pick)),
-          review: (pick) => pairs.review(pick % 3),
-          request: () => pairs.requested((member) => member === 'm0'),
         },
       ]
     },
@@ -263,12 +290,16 @@ describe('a table at its limits', () => {
       const parts = { digests: new BucketDigests(), log: new DeletionLog(), unapplied: new UnappliedPairs() }
       const machine = new AntiEntropy({ ...store, ...parts }, () => 0.5)
       const names = ['m0', 'm1', 'm2']
+      let members: string[] = []
       let now = 0
       const input = (each: Parameters<AntiEntropy['handle']>[0]) => machine.handle(each, now, asUnixMs(START + now))
       return [
-        machine,
+        () => expect(members.length === 0 || machine.nextDeadline() !== undefined).toBe(true),
         {
-          members: (pick) => input({ kind: 'members', names: names.filter((_, bit) => pick & (1 << bit)) }),
+          members: (pick) => {
+            members = names.filter((_, bit) => pick & (1 << bit))
+            input({ kind: 'members', names: members })
+          },
           fail: (pick) =>
             input({
               kind: choose(['lost', 'send-failed'] as const, pick),
@@ -287,29 +318,23 @@ describe('a table at its limits', () => {
   }
 
   it.each(Object.keys(tables))('%s keeps its invariants', (name) => {
-    const checked = new Set<string>()
     const property = fc.property(history(40), (steps) => {
-      const [table, actions] = tables[name]!()
+      const [check, actions] = tables[name]!()
       for (const [step, pick] of steps) {
         choose(Object.values(actions), step)(pick)
-        checkInvariants(table, checked)
+        check()
       }
     })
     fc.assert(property, { numRuns: runs(80, 8) })
-    expect(checked).toContain(name)
   })
 })
 
 describe('a part with stand-ins around it', () => {
   it.each(Object.keys(subjects))(
     'keeps the invariants of %s',
-    async (names) => {
-      const checked = new Set<string>()
+    async (name) => {
       const property = fc.asyncProperty(history(30), async (steps) => {
-        const [roots, actions] = await subjects[names]!()
-        const check = (): void => {
-          for (const root of roots()) checkInvariants(root, checked)
-        }
+        const [check, actions] = await subjects[name]!()
         check()
         for (const [step, pick] of steps) {
           await choose(Object.values(actions), step)(pick)
@@ -317,7 +342,6 @@ describe('a part with stand-ins around it', () => {
         }
       })
       await fc.assert(property, { numRuns: runs(50, 5), endOnFailure: true })
-      expect([...checked]).toEqual(expect.arrayContaining(names.split(', ')))
     },
     60_000,
   )

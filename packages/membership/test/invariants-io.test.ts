@@ -1,19 +1,14 @@
 // Goal: the classes around the state machine keep the invariants that they state beside their fields, up to their
 // bounds. Method: random histories of one instance, compared with a simple model.
 import { type Deferred, deferred } from '@hearsay/runtime/internal'
-import type { Transport } from '@hearsay/transport'
 import fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
-import { fieldsOf } from '../../../tests/kit/private-fields.ts'
 import { runs } from '../../../vitest.runs.ts'
 import { JOIN_CONCURRENCY, MAX_JOIN_BATCH } from '../src/contract/tuning.ts'
-import { CarriedPackets, MAX_PROVEN_ADDRESSES } from '../src/io/carried-packets.ts'
 import { MAX_UNREAD_CONNECTION_BYTES, type MemberConnection } from '../src/io/connections.ts'
 import { IncarnationKeeper, SAVE_INTERVAL_MS } from '../src/io/incarnation.ts'
 import { MergeDecisions } from '../src/io/merge-decisions.ts'
 import { Counters, MAX_COUNTED_PEERS, PeerTally } from '../src/io/metrics.ts'
-import { MAX_FAILED_MEMBERS, RepeatedFailures } from '../src/io/repeated-failures.ts'
-import { StateTransfer } from '../src/io/state-transfers.ts'
 import { joinSeeds } from '../src/seeds/join-seeds.ts'
 import { SharedLookups } from '../src/seeds/resolve-seed.ts'
 import { World } from './virtual-world.ts'
@@ -56,44 +51,6 @@ it('PeerTally keeps the peers that were counted most recently', () => {
   )
 })
 
-it('RepeatedFailures keeps the members that failed most recently', () => {
-  fc.assert(
-    fc.property(namesAround(MAX_FAILED_MEMBERS), (names) => {
-      const failures = new RepeatedFailures()
-      for (const name of names) failures.add(name, 0)
-      const kept = [...fieldsOf(failures).byName].map(([name]) => name)
-      expect(kept.join()).toBe(mostRecent(names, MAX_FAILED_MEMBERS).join())
-    }),
-    few,
-  )
-})
-
-it('CarriedPackets remembers a bounded number of proven addresses, including the latest', () => {
-  fc.assert(
-    fc.property(namesAround(MAX_PROVEN_ADDRESSES), (addresses) => {
-      const packets = new CarriedPackets({ send: () => true }, { packetBudgetBytes: 1 } as Transport, () => 'peer')
-      const { proven } = fieldsOf(packets)
-      const holds = (address: string): boolean => {
-        packets.answered(address)
-        return proven.size <= MAX_PROVEN_ADDRESSES && proven.has(address)
-      }
-      expect(addresses.every(holds)).toBe(true)
-    }),
-    few,
-  )
-})
-
-it('StateTransfer reports no more bytes than it has received', () => {
-  fc.assert(
-    fc.property(history('sent', 'received', 'received'), (steps) => {
-      const transfer = new StateTransfer('10.0.0.1:1', false, 0)
-      for (const [index, { action, pick }] of steps.entries()) transfer[action](pick * 4096, index * 200)
-      expect(fieldsOf(transfer).reportedBytes).toBeLessThanOrEqual(transfer.receivedBytes)
-    }),
-    few,
-  )
-})
-
 it('MergeDecisions has one timer for each open request, and answers it once unless it stops first', async () => {
   await fc.assert(
     fc.asyncProperty(history('ask', 'ask', 'decide', 'time out', 'stop'), async (steps) => {
@@ -131,7 +88,7 @@ it('MergeDecisions has one timer for each open request, and answers it once unle
   )
 })
 
-it('IncarnationKeeper has at most one save in flight, and knows the latest that succeeded', async () => {
+it('IncarnationKeeper has at most one save in flight, and repeats one that failed', async () => {
   await fc.assert(
     fc.asyncProperty(history('raise', 'tick', 'tick', 'succeed', 'fail'), async (steps) => {
       const timers = new ManualTimers()
@@ -142,7 +99,8 @@ it('IncarnationKeeper has at most one save in flight, and knows the latest that 
       const keeper = new IncarnationKeeper({ load: async () => undefined, save }, settings, new Counters())
       let [current, saved] = [1, 0]
       keeper.follow(() => current)
-      for (const { action, pick } of steps) {
+      const recovery = (['succeed', 'tick', 'succeed'] as const).map((action) => ({ action, pick: 0 }))
+      for (const { action, pick } of [...steps, ...recovery]) {
         if (action === 'raise') current += 10 * pick
         else if (action === 'tick') [...timers.armed][0]!()
         else if (action === 'fail') saves.shift()?.reject(new Error('disk full'))
@@ -153,7 +111,8 @@ it('IncarnationKeeper has at most one save in flight, and knows the latest that 
         await turn()
         expect(saves.length).toBeLessThanOrEqual(1)
       }
-      expect([fieldsOf(keeper).saved, arm.mock.lastCall?.[0]]).toEqual([saved, SAVE_INTERVAL_MS])
+      expect(saved).toBeGreaterThan(current)
+      expect(arm.mock.lastCall?.[0]).toBe(SAVE_INTERVAL_MS)
     }),
     few,
   )

@@ -206,6 +206,7 @@ describe('many incomplete stream requests', () => {
       stream.receive({ ...ignore, onClose: () => void closed.push(index) })
       stream.write(index === 1 ? unfinished : unfinished.subarray(0, -1))
       await world.pass(5)
+      a.assertInvariants()
     }
     expect(closed).toEqual([1])
     expect(a.metrics().drops['too-many-unfinished-bytes']).toBe(1)

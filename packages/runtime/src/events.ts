@@ -206,6 +206,11 @@ export class Fifo<T> {
     return this.#items[this.#first]
   }
 
+  /** Returns a copy of the items, oldest first. */
+  toArray(): T[] {
+    return this.#items.slice(this.#first)
+  }
+
   push(item: T): void {
     this.#items.push(item)
   }

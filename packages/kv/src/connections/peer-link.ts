@@ -2,7 +2,7 @@
  * The state of replication to one member: a send window, the deliveries that are overdue, and what is known about the
  * member's ability to relay. The owner supplies the time and does the I/O.
  */
-import { Fifo } from '@hearsay/runtime/internal'
+import { Fifo, invariant, sumOf } from '@hearsay/runtime/internal'
 import type { AckTimeout } from './ack-timeout.ts'
 import type { ReceiptMessage } from './messages.ts'
 
@@ -47,8 +47,6 @@ export interface Pending {
 export type LinkStatus = 'new' | 'up' | 'down' | 'unsupported'
 
 export class PeerLink {
-  // Invariants: `#queuedBytes` and `#inFlightBytes` are the sizes of `#queue` and `#inFlight`. The queue is empty
-  // unless the window is full, and only a single delivery may exceed MAX_QUEUED_BYTES.
   readonly member: string
   status: LinkStatus = 'new'
   /** The time of the first acknowledgement. A Go member never sends one. */
@@ -81,6 +79,14 @@ export class PeerLink {
     this.member = member
     this.#timeout = timeout
     this.#transmit = transmit
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    const bytesOf = (all: Iterable<Pending>): number => sumOf(all, ({ delivery }) => sizeOf(delivery))
+    invariant(this.#queuedBytes === bytesOf(this.#queue.toArray()), '#queuedBytes is the size of the queue')
+    invariant(this.#inFlightBytes === bytesOf(this.#inFlight), '#inFlightBytes is the size of the window')
+    invariant(this.#queue.length === 0 || this.isWindowFull, 'deliveries wait only while the window is full')
   }
 
   /** Whether the link accepts deliveries. */
@@ -161,14 +167,14 @@ export class PeerLink {
     if (watched === undefined || this.#overdueAt(watched) > dueBy) return undefined
     if (watched.isAcknowledged) this.canRelay = false
     else this.isStalled = true
-    for (const pending of [...this.#inFlight, ...this.#queued()])
+    for (const pending of [...this.#inFlight, ...this.#queue.toArray()])
       if (pending.delivery.relayHops > 0 || (this.isStalled && !pending.isAcknowledged)) overdue(pending)
     return 'overdue'
   }
 
   /** Fails every delivery that is queued or in flight. */
   fail(status: 'down' | 'unsupported'): void {
-    const lost = [...this.#inFlight, ...this.#queued()]
+    const lost = [...this.#inFlight, ...this.#queue.toArray()]
     this.status = status
     this.isStalled = false
     this.canRelay = undefined
@@ -179,12 +185,6 @@ export class PeerLink {
       overdue(pending)
       pending.delivery.onEnd?.(undefined, pending.isAcknowledged)
     }
-  }
-
-  #queued(): Pending[] {
-    const all = Array.from({ length: this.#queue.length }, () => this.#queue.shift()!)
-    for (const pending of all) this.#queue.push(pending)
-    return all
   }
 
   /** Returns the oldest delivery that is awaiting an acknowledgement or a relay's report, and is not overdue yet. */

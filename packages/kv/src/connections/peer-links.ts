@@ -4,6 +4,7 @@
  */
 
 import type { Disarm } from '@hearsay/runtime'
+import { invariant } from '@hearsay/runtime/internal'
 import type { Counters } from '../telemetry/metrics.ts'
 import type { KvHost, KvPeers } from '../types/delegate.ts'
 import { type KvSystem, randomBelow } from '../types/system.ts'
@@ -55,8 +56,6 @@ export interface PeerLinksOptions {
 }
 
 export class PeerLinks {
-  // Invariants: until `close`, every selected peer has a link, and every link is to a member of `#overlay`. `#busy` and
-  // `#unsupportedCount` match the links.
   readonly #options: PeerLinksOptions
   readonly #system: KvSystem
   readonly #links = new Map<string, PeerLink>()
@@ -86,6 +85,16 @@ export class PeerLinks {
     // Node runs timers before it reads sockets, and an acknowledgement may be waiting there.
     this.#timeouts = new Alarm(system, (dueAt) => system.afterIo(() => this.#checkTimeouts(dueAt)))
     this.membersChanged()
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    if (this.#isClosed) return
+    for (const link of this.#links.values()) {
+      link.assertInvariants()
+      invariant(this.#overlay.has(link.member), 'every link is to a member')
+      invariant(this.#busy.has(link) === link.isBusy, 'exactly the busy links are watched for timeouts')
+    }
   }
 
   membersChanged(): void {

@@ -4,6 +4,7 @@
  * joins through this one. After any other reconnection, a server's state replaces them.
  */
 
+import { invariant } from '@hearsay/runtime/internal'
 import {
   type EncodedPair,
   encodePair,
@@ -34,8 +35,8 @@ interface LocalEntries {
 }
 
 export class ForeignEntries {
-  // Invariants: `#origins` has only stored keys, and `#edited` is a subset of them. `#renewal` and `#edited` are empty
-  // unless the phase is `remembered`, which `lossCount` has counted. `#mayBeFromDisk` is false while it is `current`.
+  // Invariants: `#edited` has only keys of `#origins`. It and `#renewal` are empty unless the phase is `remembered`,
+  // which `lossCount` has counted. `#mayBeFromDisk` is false while it is `current`.
   /** Whether dskit members can join this cluster. If not, every entry is sent. */
   isEnabled = false
   /** Whether every server is suspect. Declaring them dead can take minutes, so entries already count as outdated. */
@@ -59,6 +60,12 @@ export class ForeignEntries {
 
   constructor(replica: LocalEntries) {
     this.#replica = replica
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    for (const key of this.#origins.keys())
+      invariant(this.#replica.entry(key) !== undefined, 'only stored keys have origins')
   }
 
   /** Whether dskit members are known to have been in this cluster. */

@@ -7,7 +7,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { EventStream, type System } from '@hearsay/runtime'
-import { droppable, pause, shown, watchClockJumps } from '@hearsay/runtime/internal'
+import { droppable, invariant, pause, shown, watchClockJumps } from '@hearsay/runtime/internal'
 import { PUBLISHED_PREFIX } from '../replica/reserves.ts'
 import { storedKey } from '../store/edits.ts'
 import type { KvStore } from '../store/kv-store.ts'
@@ -57,9 +57,6 @@ const isLive = (status: string | undefined): boolean => status === 'alive' || st
 
 /** Publishes the local member's state, and reads the state of all members. */
 export class PublishedState {
-  // Invariants: `#isSweeping` is true while `#goneSince` has keys. Until `close`, the clock is watched while `#own` has
-  // keys, and once the store has reported its changes, a key of `#own` has this process's entry or is in `#repairing`.
-  // After `close`, there are no streams.
   readonly #node: Publisher
   readonly #clock: Pick<System, 'now' | 'wallNow' | 'arm'>
   /** A view of the store that contains only the published keys. */
@@ -81,6 +78,16 @@ export class PublishedState {
     this.#node = node
     this.#clock = clock
     this.#store = prefixed(node.kv, PUBLISHED_PREFIX)
+  }
+
+  /** @internal Holds once the store has reported its changes. */
+  assertInvariants(): void {
+    invariant(this.#goneSince.size === 0 || this.#isSweeping, 'the entries of departed members have a sweep scheduled')
+    if (this.#closing.signal.aborted) return
+    for (const key of this.#own.keys()) {
+      const isStored = this.#stored(key)?.get(this.#node.name)?.boot === this.#node.bootId
+      invariant(isStored || this.#repairing.has(key), 'a published value is stored or is being repaired')
+    }
   }
 
   /**

@@ -2,7 +2,9 @@
  * Digests that let two stores find their differences without sending values: one per value type, one per bucket, and
  * one per key. Only visible data counts, because members purge tombstones and deleted keys at different times.
  */
+
 import { hash } from 'node:crypto'
+import { invariant, sumOf } from '@hearsay/runtime/internal'
 import { hasVisible } from '../rules/states.ts'
 import { addDigests, subtractDigests } from '../values/common.ts'
 import type { Entry } from './entry.ts'
@@ -75,13 +77,27 @@ const ENTRIES_PER_STEP = 256
 
 /** The per-bucket digests of a store. They are updated lazily, and only for the keys that have changed. */
 export class BucketDigests {
-  // Invariant: each stored entry is either counted in `#sums`, or in `#pending` at its `pendingIndex`.
   readonly #sums = new Map<string, BucketSums>()
   /**
    * The stored entries that are not counted in the sums. Each knows its index, so that it is replaced without a lookup
    * by key.
    */
   #pending: Entry[] = []
+
+  /** @internal */
+  assertInvariants(stored: readonly Entry[]): void {
+    const recount = new BucketDigests()
+    for (const entry of stored) {
+      if (entry.pendingIndex < 0) recount.#apply(entry, addDigests)
+      else invariant(this.#pending[entry.pendingIndex] === entry, 'a pending entry knows its index')
+    }
+    invariant(
+      this.#pending.length === sumOf(stored, (entry) => Number(entry.pendingIndex >= 0)),
+      'only stored entries are pending',
+    )
+    for (const [codecId, sums] of this.#sums)
+      invariant(sums.join() === recount.of(codecId).join(), 'the sums cover exactly the entries that are not pending')
+  }
 
   /** Must be called when an entry is stored. `before` is the version that it replaces. */
   changed(entry: Entry, before: Entry | undefined): void {

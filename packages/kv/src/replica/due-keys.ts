@@ -20,6 +20,10 @@ export class DueKeys {
     return this.#heap.firstAt
   }
 
+  has(key: string): boolean {
+    return this.#byKey.has(key)
+  }
+
   /** Adds a key, or updates its time. */
   set(key: string, at: number): void {
     const node = this.#byKey.get(key)

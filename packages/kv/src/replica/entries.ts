@@ -1,14 +1,15 @@
 /** The table of stored entries, with their expiry and purge schedules and their total size. */
 
+import { invariant, sumOf } from '@hearsay/runtime/internal'
 import { isEmpty } from '../rules/states.ts'
 import { NEVER, type Times } from '../rules/type-rules.ts'
 import { asUnixMs, isPlausible, type UnixMs } from '../types/system.ts'
 import type { AnyValueType, Trimmed } from '../types/value-type.ts'
-import { LENGTH_BYTES } from './codec.ts'
+import { encodePair, LENGTH_BYTES } from './codec.ts'
 import { DecodedStates } from './decoded-states.ts'
 import { BucketDigests } from './digests.ts'
 import { DueKeys } from './due-keys.ts'
-import { afterExpiry, Entry } from './entry.ts'
+import { afterExpiry, Entry, pairOf } from './entry.ts'
 import { KeyIndex } from './key-index.ts'
 import { PurgeSchedule } from './purge-schedule.ts'
 import { MAX_RESERVED_KEYS, type Reserve, reserveOf } from './reserves.ts'
@@ -62,9 +63,6 @@ const FIRST_RETRY_MS = 1000
  * not recreate the key.
  */
 export class EntryTable {
-  // Invariants: `totalBytes` is the sum of the entries' `sentBytes`, and `digests` and `reserved` cover exactly the
-  // stored entries. Every other table has only stored keys. A key with an expiry is scheduled for a sweep, an evictable
-  // key has expired, and `purgeAt` is set while `#purgeableKeys` has a key.
   readonly byKey = new Map<string, Entry>()
   /** The keys that are deleted, or were written after a deletion, which applies again when that write expires. */
   readonly deletedKeys = new Set<string>()
@@ -113,6 +111,37 @@ export class EntryTable {
     this.#clock = clock
     this.#purgeAfterMs = purgeAfterMs
     this.#retentionOf = retentionOf
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    const entries = [...this.byKey.values()]
+    this.digests.assertInvariants(entries)
+    invariant(this.totalBytes === sumOf(entries, ({ sentBytes }) => sentBytes), 'totalBytes is the sum of the entries')
+    invariant(
+      this.listedCount === sumOf(entries, ({ isListed }) => Number(isListed)),
+      'listedCount matches the entries',
+    )
+    invariant(this.#purgeableKeys.size === 0 || this.purgeAt !== undefined, 'deleted keys have a purge scheduled')
+    const tables = [this.deletedKeys, this.tombstones, this.unencoded, this.#purgeableKeys, this.#due, this.#evictable]
+    for (const table of [...tables, ...Object.values(this.reserved)])
+      invariant(table.size === sumOf(entries, ({ key }) => Number(table.has(key))), 'every table has only stored keys')
+    for (const entry of entries) {
+      const { key, type, sentBytes } = entry
+      const isDue = this.#due.has(key)
+      if (this.#evictable.has(key)) invariant(entry.isExpired && !isDue, 'an evictable key has expired, and is not due')
+      else invariant(entry.expiresAt === undefined || isDue, 'a key with an expiry has a sweep scheduled')
+      invariant(
+        this.deletedKeys.has(key) === (entry.deleted || entry.deletedAt > NEVER),
+        'deletedKeys matches the entries',
+      )
+      if (sentBytes === 0) continue
+      const trueBytes = LENGTH_BYTES + encodePair(pairOf(entry, type.encode(entry.state))).length
+      invariant(
+        this.unencoded.has(key) ? sentBytes >= trueBytes : sentBytes === trueBytes,
+        'sentBytes bounds the encoding',
+      )
+    }
   }
 
   /** Returns the `limit` most recently changed keys that are listed, oldest first. It does not sort the whole table. */

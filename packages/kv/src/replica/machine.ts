@@ -3,6 +3,7 @@
  * `KvStore` drives it.
  */
 
+import { invariant } from '@hearsay/runtime/internal'
 import type { ForeignEntries } from '../dskit/foreign-entries.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import type { Incoming } from '../rules/type-rules.ts'
@@ -63,6 +64,15 @@ export class KvMachine {
     this.pendingChanges = replica.pendingChanges
     this.staleData = replica.staleData
     this.foreignEntries = replica.foreign
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    const { hasHints, useAt } = this.restorer.unmerged
+    invariant(!hasHints || useAt !== undefined, 'hints have a deadline')
+    invariant(this.pendingChanges.size === 0 || this.#replica.notifyAt !== undefined, 'pending changes have a deadline')
+    this.table.assertInvariants()
+    this.foreignEntries.assertInvariants()
   }
 
   /**

@@ -3,7 +3,7 @@
  * few milliseconds. Large states and large values are decoded in steps, interleaved with the merges of other keys.
  */
 import { BytePages } from '@hearsay/encoding'
-import { Fifo } from '@hearsay/runtime/internal'
+import { Fifo, invariant, sumOf } from '@hearsay/runtime/internal'
 import { decodePair, FullStateReader, fullStateBytes, type KvPair, MAX_STATE_PAIRS } from '../replica/codec.ts'
 import { digestOf } from '../replica/digests.ts'
 import type { ChangeSource, PairChannel } from '../replica/inputs-effects.ts'
@@ -87,9 +87,7 @@ interface LargeValue {
 }
 
 export class Receiver {
-  // Invariants: `#stateBytes` is the size of `#states`. `#recentOrder` lists exactly `#recent`, at most
-  // MAX_RECENT_CHANGES. Until `close`, the groups of arrivals together count the queued pairs and states, and a slice
-  // is scheduled while there are any.
+  // Invariants: `#stateBytes` is the size of `#states`, and `#recentOrder` lists exactly `#recent`.
   readonly #options: ReceiverOptions
   readonly #counters: Counters
   readonly #pairs: PairQueue
@@ -118,6 +116,14 @@ export class Receiver {
     this.#pairs = pairs
     this.#options = options
     this.#counters = options.counters
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    if (this.#isClosed) return
+    const waitingCount = sumOf([...this.#awaited.toArray(), this.#arrivals], (group) => group.waitingCount)
+    invariant(waitingCount === this.#pairs.size + this.#states.length, 'the arrivals count all queued input')
+    invariant(!this.#isBusy || this.#isScheduled, 'queued input has a slice scheduled')
   }
 
   /** Handles one gossiped pair. `payload` is borrowed. */

@@ -5,7 +5,7 @@
  */
 
 import type { Disarm } from '@hearsay/runtime'
-import { runsHearsay, shown, whenAborted } from '@hearsay/runtime/internal'
+import { invariant, runsHearsay, shown, whenAborted } from '@hearsay/runtime/internal'
 import type { MemberReport } from '../replica/inputs-effects.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import type { KvHost } from '../types/delegate.ts'
@@ -96,7 +96,6 @@ interface StateRequest {
  * other member has. The number of exchanges therefore does not grow with the number of writes.
  */
 export class Propagations {
-  // Invariant: the next round is scheduled while there is a wait.
   readonly #system: KvSystem
   readonly #remedies: Remedies
   readonly #isOnlyForHearsay: (codecId: string) => boolean
@@ -121,6 +120,11 @@ export class Propagations {
     this.#isOnlyForHearsay = isOnlyForHearsay
     this.#remedies = remedies
     this.#system = system
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    invariant(this.#waits.size === 0 || this.#disarm !== undefined, 'the next round is scheduled while there is a wait')
   }
 
   /**

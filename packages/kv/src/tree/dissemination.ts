@@ -5,7 +5,7 @@
  */
 
 import type { Disarm } from '@hearsay/runtime'
-import { whenAborted } from '@hearsay/runtime/internal'
+import { invariant, whenAborted } from '@hearsay/runtime/internal'
 import { type Packable, packBatches } from '../connections/batches.ts'
 import { EMPTY_BATCH, MAX_PAIR_BYTES, type PairsMessage, type ReceiptMessage } from '../connections/messages.ts'
 import type { PeerLinks } from '../connections/peer-links.ts'
@@ -70,8 +70,7 @@ export interface DisseminationOptions {
 }
 
 export class Dissemination {
-  // Invariants: `#inFlight` ascends and stays below `#batchedCount`. A flush is scheduled while `#outgoing` has
-  // changes.
+  // Invariant: `#inFlight` ascends and stays below `#batchedCount`.
   readonly #options: DisseminationOptions
   readonly #links: PeerLinks
   readonly #tree: BroadcastTree
@@ -105,6 +104,11 @@ export class Dissemination {
     this.#links = options.links
     this.#batchedWrites = options.log.count
     this.#tree = new BroadcastTree(options.links, options.host.name !== undefined, options.receiptOffset)
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    invariant(this.#outgoing.length === 0 || this.#cancelFlush !== undefined, 'outgoing changes have a flush scheduled')
   }
 
   /** Sends or forwards a change that was new to this store, by the route that suits its source. */

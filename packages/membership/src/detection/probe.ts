@@ -3,6 +3,7 @@
  * stream, and last through all members. A member that does not respond in time becomes suspect.
  */
 
+import { invariant } from '@hearsay/runtime/internal'
 import type { Bytes } from '@hearsay/wire'
 import { isAlivePeer, isLive, type PeerIndex } from '../contract/members.ts'
 import { pickPeers } from '../dissemination/peer-selection.ts'
@@ -11,7 +12,7 @@ import type { LocalMember } from '../status/local-member.ts'
 import type { StatusChanges } from '../status/status-changes.ts'
 import { lacksConfirmers } from '../status/suspect-checks.ts'
 import { isRedundant } from '../status/suspicion.ts'
-import { deadlineOrder, NEVER } from '../table/deadlines.ts'
+import { type DeadlineReason, deadlineOrder, NEVER } from '../table/deadlines.ts'
 import { snapshot } from '../table/member-table.ts'
 import { ProbeTargets } from './probe-schedule.ts'
 import { ENOUGH_WITNESSES, type ProbeSweeps } from './probe-sweep.ts'
@@ -69,10 +70,8 @@ export class FailureDetector {
   readonly #targets: ProbeTargets
   // Invariant: the times ascend, the first is the `nack-settle` deadline, and none has more nacks than expected.
   readonly #settlements: Settlement[] = []
-  // Invariant: each has a record, so a member that reuses an index inherits nothing.
   /** Members that answered their latest successful probe only through a relay or on a stream. */
   readonly #withoutPackets = new Set<PeerIndex>()
-  // Invariant: a probe has exactly one deadline, `probe-direct` or `probe-deadline`, and no more nacks than expected.
   #probe: Probe | undefined
   // Invariant: this is the `probe-tick` deadline.
   #tickAt = NEVER
@@ -92,6 +91,15 @@ export class FailureDetector {
     this.#sweeps = sweeps
     this.#routes = routes
     this.#targets = new ProbeTargets(context)
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    const { table, deadlines } = this.#context
+    const isSet = (reason: DeadlineReason): number => Number(deadlines.at(deadlineOrder[reason]) !== NEVER)
+    invariant(isSet('probe-direct') + isSet('probe-deadline') === (this.#probe ? 1 : 0), 'a probe has one deadline')
+    // Otherwise a member that reuses the index would inherit the broken link.
+    for (const peer of this.#withoutPackets) invariant(table.has(peer), 'each of #withoutPackets has a record')
   }
 
   start(now: number): void {

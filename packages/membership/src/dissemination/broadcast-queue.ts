@@ -4,6 +4,7 @@
  * is reported to its owner.
  */
 
+import { invariant, sumOf } from '@hearsay/runtime/internal'
 import { Part } from '@hearsay/wire'
 import { MAX_STREAM_USER_BYTES } from '@hearsay/wire/internal'
 import type { Broadcast, BroadcastClass, BroadcastEnd } from '../contract/broadcast.ts'
@@ -69,7 +70,6 @@ export class BroadcastQueue {
   readonly #byPeer = new PagedMap<QueuedItem>()
   // Never reset, because IDs determine the order of items and must be unique.
   #nextId = 1
-  // Invariant: between calls, `#itemCount` is the number of items in the lanes, and none exceeds `#largestBytes`.
   #itemCount = 0
   /** Upper bound on the size of any queued item. */
   #largestBytes = 0
@@ -79,6 +79,16 @@ export class BroadcastQueue {
   #own: QueuedItem | undefined
   /** The items that can become obsolete, oldest first. */
   readonly #perishable = new Map<QueuedItem, () => boolean>()
+
+  /** @internal */
+  assertInvariants(): void {
+    const lanes = Object.values(this.#lanes)
+    invariant(this.#itemCount === sumOf(lanes, (lane) => lane.all().length), '#itemCount matches the lanes')
+    for (const lane of lanes)
+      invariant(lane.bytes === sumOf(lane.all(), ({ sizeBytes }) => sizeBytes), "a lane's bytes match its items")
+    for (const item of this.#lanes.control.all())
+      invariant(this.#byPeer.get(item.peer) === item, '#byPeer has every control item')
+  }
 
   /** Queues a membership message, in place of an earlier one about the same member. */
   control(peer: PeerIndex, part: Part, onFinished?: (end: BroadcastEnd) => void): QueuedItem {

@@ -2,7 +2,7 @@
  * The streams of a member. Each carries one request and at most one reply. Outbound streams have positive IDs, inbound
  * ones negative IDs.
  */
-import { messageOf, textProperty } from '@hearsay/runtime/internal'
+import { invariant, messageOf, sumOf, textProperty } from '@hearsay/runtime/internal'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
 import {
   type Ack,
@@ -133,11 +133,9 @@ export class Streams {
   readonly #joins = new Set<StateTransfer>()
   /** The addresses of the dials in flight. */
   readonly #dials = new Map<ExchangeId, string>()
-  // Invariant: `#pushPulls` is a subset of `#incoming`, of at most `MAX_INBOUND_PUSH_PULLS`.
   /** The inbound push/pulls that have been admitted. */
   readonly #pushPulls = new Set<Incoming>()
   #nextIncoming = -1
-  // Invariant: `#heldBytes` is the total of `#incoming`, and at most `MAX_UNFINISHED_REQUEST_BYTES`.
   #heldBytes = 0
   #compressingBytes = 0
   #stopped = false
@@ -146,6 +144,13 @@ export class Streams {
     this.#network = network
     this.#settings = network.settings
     this.#counters = network.counters
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    const incoming = [...this.#incoming.values()]
+    invariant(this.#heldBytes === sumOf(incoming, ({ heldBytes }) => heldBytes), '#heldBytes matches the open streams')
+    for (const each of this.#pushPulls) invariant(incoming.includes(each), 'only open streams hold a push/pull slot')
   }
 
   /** Whether a large state is arriving for a join. */

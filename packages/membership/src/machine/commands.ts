@@ -2,6 +2,7 @@
  * Handles application commands: leave, rejoin, metadata updates, messages and pings. Each request settles exactly once.
  */
 
+import { invariant } from '@hearsay/runtime/internal'
 import type { BroadcastEnd } from '../contract/broadcast.ts'
 import type { Outcome, RequestId } from '../contract/inputs-effects.ts'
 import { isLive, NO_PEER } from '../contract/members.ts'
@@ -56,7 +57,6 @@ export class Commands {
   readonly #pings = new Map<number, PendingPing>()
   /** Pending reliable sends, by stream ID. */
   readonly #sends = new Map<number, RequestId>()
-  // Invariant: `#deadlines` has one entry for each announcement and ping.
   readonly #deadlines: DeadlineHeap<Announcement | PendingPing>
 
   constructor(context: Context, localMember: LocalMember, addressChanges: AddressChanges, pushPulls: PushPulls) {
@@ -66,6 +66,11 @@ export class Commands {
     this.#pushPulls = pushPulls
     this.leaveNotices = new LeaveNotices(context, pushPulls, () => this.#settleLeaves())
     this.#deadlines = new DeadlineHeap(context.deadlines, deadlineOrder.api)
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    invariant(this.#deadlines.size === this.#announcements.size + this.#pings.size, 'each command has one deadline')
   }
 
   /** Leaves the cluster. Repeated calls share one announcement, but each has its own timeout. */

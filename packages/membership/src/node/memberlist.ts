@@ -173,6 +173,12 @@ export class Memberlist {
     })
   }
 
+  /** @internal */
+  assertInvariants(): void {
+    this.#machine?.assertInvariants()
+    this.#network.streams.assertInvariants()
+  }
+
   /** Adds a delegate. Throws `ALREADY_STARTED` after `start`. */
   use(delegate: Delegate): this {
     if (this.#hasBegun) throw new MemberlistError('ALREADY_STARTED', 'use() must be called before start()')

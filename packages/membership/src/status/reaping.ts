@@ -2,9 +2,9 @@
  * Reaps the records of dead and left members, and keeps tombstones with the incarnation that they must exceed to
  * rejoin.
  */
-import { OrderedMap } from '@hearsay/runtime/internal'
+import { invariant, OrderedMap } from '@hearsay/runtime/internal'
 import type { Dead } from '@hearsay/wire'
-import { isLive, type PeerIndex } from '../contract/members.ts'
+import { indices, isLive, type PeerIndex } from '../contract/members.ts'
 import { deadlineOrder, NEVER } from '../table/deadlines.ts'
 import type { Context } from './context.ts'
 
@@ -30,7 +30,6 @@ export class Reaper {
   readonly tombstones = new OrderedMap<string, Tombstone>()
   readonly #context: Context
   readonly #beforeRemoval: (peer: PeerIndex) => void
-  // Invariant: every dead or left peer has a removal, the times ascend, and a tick is scheduled for them.
   /** Removal time of each dead or left record, in ascending order. Members that have rejoined by then are kept. */
   readonly #removals = new Map<PeerIndex, number>()
   #notBefore = Number.NEGATIVE_INFINITY
@@ -39,6 +38,17 @@ export class Reaper {
   constructor(context: Context, beforeRemoval: (peer: PeerIndex) => void) {
     this.#context = context
     this.#beforeRemoval = beforeRemoval
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    const { table, deadlines } = this.#context
+    for (const peer of indices(table))
+      invariant(
+        peer === table.selfIndex || isLive(table, peer) || this.#removals.has(peer),
+        'departed peers have a removal',
+      )
+    invariant(this.#removals.size === 0 || deadlines.at(deadlineOrder.reap) !== NEVER, 'removals have a deadline')
   }
 
   /** Schedules the removal of a member that has died or left. */
