@@ -1,5 +1,5 @@
-// Goal: topic listeners cannot block the event loop for long, and a malformed frame never causes a silent loss.
-import { expect, it } from 'vitest'
+// Goal: topic listeners cannot block the event loop for long, and invalid input never causes a silent loss.
+import { describe, expect, it } from 'vitest'
 import { Counters } from '../src/telemetry/metrics.ts'
 import { Subscriptions } from '../src/topics/subscriptions.ts'
 import { TopicWriter } from '../src/topics/wire.ts'
@@ -66,6 +66,28 @@ it('a malformed topic frame signals a gap in place of its unreadable messages', 
   const { subscriptions, heard } = subscribed()
   subscriptions.receive('b', frameOf(3).subarray(0, -1))
   expect(heard).toEqual([0, 1, 'gap'])
+})
+
+describe.each([
+  ['synchronous', (run: () => unknown) => run()],
+  ['asynchronous', async (run: () => unknown) => run()],
+])('a subscription whose schema is %s', (_, call) => {
+  it.each([
+    ['rejects', () => ({ issues: [{ message: 'odd' }] })],
+    ['throws for', () => JSON.parse('')],
+  ])('gets a gap in place of each message that the schema %s', async (_, refuse) => {
+    const { subscriptions, heard } = subscribed()
+    const checked: unknown[] = []
+    const validate = (body: unknown) => call(() => ((body as Uint8Array)[0]! % 2 ? refuse() : { value: body }))
+    const schema = { '~standard': { version: 1, vendor: 'test', validate } } as never
+    const listener = (body: unknown) => checked.push((body as Uint8Array)[0])
+    subscriptions.add('news', listener, schema, ({ member }) => checked.push(`gap of ${member}`))
+    subscriptions.receive('b', frameOf(4))
+    await new Promise((resolve) => setImmediate(resolve))
+    expect(checked).toEqual([0, 'gap of b', 2, 'gap of b'])
+    expect(heard).toEqual([0, 1, 2, 3])
+    expect(subscriptions.activity(1).rows).toMatchObject([{ gaps: 2 }])
+  })
 })
 
 it('consecutive messages each have their own sender, topic and headers', () => {

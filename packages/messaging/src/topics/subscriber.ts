@@ -321,9 +321,13 @@ export class Subscriber implements Watched, PausingQueue, Origin {
     return result.ok ? this.#call(result.value, context) : this.#reject(context, result.problem)
   }
 
+  /** Signals a gap in place of the message, and so before the queued ones. */
   #reject({ from }: TopicContext, problem: string): undefined {
+    if (this.#isEnded) return
     this.#host.counters.drop('topic-message-invalid')
     this.#host.reports.invalidTopicMessage(this.topic, from, problem)
+    this.#host.countGap(this.topic)
+    if (this.#onGap) this.#callOnGap(from)
   }
 
   #call(body: unknown, context: TopicContext): Running {
