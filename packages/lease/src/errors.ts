@@ -25,7 +25,8 @@ export type LeaseErrorCode =
   | 'HELD'
   /**
    * The calling work holds the lease itself, or holds one that the lease's holder in this process waits for. Fix: pass
-   * the lease to the inner code, and acquire several leases in the same order everywhere.
+   * the lease to the inner code, and acquire several leases in the same order everywhere. If the work does not await
+   * the call, make it in `leases.detach`.
    */
   | 'DEADLOCK'
   /** The store did not respond within `waitMs` or `storeTimeoutMs`. Fix: check that it is running and reachable. */
@@ -64,9 +65,11 @@ export class LeaseError extends Error {
 export function deadlock([wanted, ...others]: readonly string[]): LeaseError {
   const reason =
     others.length === 0
-      ? 'the calling work holds it, and leases are not reentrant. Pass the lease to the inner code, or make this call after the outer one has resolved.'
+      ? 'the calling work holds it, and leases are not reentrant. Pass the lease to the inner code.'
       : `its holder waits for ${others.join(', whose holder waits for ')}, which the calling work holds. Acquire leases in the same order everywhere.`
-  return new LeaseError('DEADLOCK', `waiting for the lease ${wanted} would deadlock: ${reason}`)
+  const unawaited =
+    'If the work does not await this call, as in an event listener, queue it with leases.detach(() => leases.run(name, work)).'
+  return new LeaseError('DEADLOCK', `waiting for the lease ${wanted} would deadlock: ${reason} ${unawaited}`)
 }
 
 /**

@@ -33,7 +33,7 @@ import { type HeldLease, Hold } from './hold.ts'
 import { HolderWatch, type LeaseHolder } from './holder-watch.ts'
 import { Leadership } from './leadership.ts'
 import type { LeaseStore } from './lease-store.ts'
-import { enclosingHolds, runAsHolder, Wait } from './nesting.ts'
+import { enclosingHolds, runAsHolder, runOutsideWork, Wait } from './nesting.ts'
 import { type LeaseSystem, processName, uniqueText, wallNowOf } from './system.ts'
 import { type RunOnceOptions, type RunOnceResult, runOnceChecks, type TickLease } from './ticks/options.ts'
 import { tickOf } from './ticks/schedule.ts'
@@ -150,7 +150,7 @@ export class Leases implements AsyncDisposable {
   /**
    * Waits for the lease, runs `work`, releases the lease, and resolves with the result of `work`. Rejects with `LOST`
    * if the lease was lost before `work` finished; in that case its `signal` has aborted and another process may have
-   * started. Rejects with `DEADLOCK` if the calling work holds the lease.
+   * started. Rejects with `DEADLOCK` if the calling work holds the lease, unless the call is made in `detach`.
    */
   run<Result>(
     name: string,
@@ -161,6 +161,22 @@ export class Leases implements AsyncDisposable {
       assertWork(work)
       return this.#runUnder(await this.#acquire(name, options), work, options.signal)
     })
+  }
+
+  /**
+   * Calls `start` at once, and returns its result. The calls that it makes do not belong to the calling work, so they
+   * wait for a lease that this work holds instead of rejecting with `DEADLOCK`. The work must not await them.
+   *
+   * @example
+   * events.on('changed', () => leases.detach(() => leases.run('index', rebuild)).catch(console.error))
+   */
+  detach<Result>(start: () => Result): Result {
+    if (typeof start !== 'function')
+      throw new LeaseError(
+        'CONFIG_INVALID',
+        `detach takes a function, as in leases.detach(() => leases.run(name, work)), not ${shown(start)}`,
+      )
+    return runOutsideWork(start)
   }
 
   /**

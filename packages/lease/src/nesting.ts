@@ -1,6 +1,7 @@
 /**
- * Detects deadlocks among the leases of this process. Work is taken to wait for every acquisition that it starts.
- * Leases are identified by their holder names, which are unique, so two stores on one database need no special case.
+ * Detects deadlocks among the leases of this process. Work is taken to wait for every acquisition that it starts,
+ * unless it says otherwise, because JavaScript does not reveal who awaits a promise. Leases are identified by their
+ * holder names, which are unique, so two stores on one database need no special case.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Hold } from './hold.ts'
@@ -30,6 +31,11 @@ export async function runAsHolder<Result>(hold: Hold, callback: () => Promise<Re
     // Disable the `AsyncLocalStorage` when idle, because before Node.js 24 it slows down every promise in the process.
     if (running.size === 0) enclosing.disable()
   }
+}
+
+/** Runs a callback as if no work enclosed it. Other async context, such as a trace, is kept. */
+export function runOutsideWork<Result>(callback: () => Result): Result {
+  return running.size === 0 ? callback() : enclosing.run([], callback)
 }
 
 /** One acquisition, which all the work that encloses the calling code waits for. */

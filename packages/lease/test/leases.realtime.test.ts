@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
+import { EventEmitter } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { deferred } from '@hearsay/runtime/internal'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -318,6 +319,41 @@ describe('waiting for a lease that the same process holds', () => {
     const [one, two] = pair()
     for (const leases of [one, two]) await expect(one.run('job', () => inner(leases))).rejects.toMatchObject(deadlock)
     expect(await one.run('job', () => 'free', { waitMs: 0 })).toBe('free')
+  })
+
+  it.for<[string, (leases: Leases, work: () => unknown) => Promise<unknown>]>([
+    ['run', (leases, work) => leases.run('job', work)],
+    ['hold', (leases, work) => leases.hold('job').then(work)],
+    ['runOnce', (leases, work) => leases.runOnce('job', work, { everyMs: 60_000 })],
+    ['leader', (leases, work) => leases.leader('job')[Symbol.asyncIterator]().next().then(work)],
+  ])('queues a detached %s of a listener behind the work that emitted the event', async ([, inner]) => {
+    await using leases = member('m0', memoryLeases())
+    const [tenant, events] = [new AsyncLocalStorage<string>(), new EventEmitter()]
+    const steps: unknown[] = []
+    let queued: Promise<unknown> | undefined
+    events.on('changed', () => {
+      queued = leases.detach(() => inner(leases, () => steps.push(`queued for ${tenant.getStore()}`)))
+    })
+    await leases.run('job', async () => {
+      tenant.run('acme', () => events.emit('changed'))
+      await expect(leases.run('job', nothing)).rejects.toThrow('leases.detach(() => leases.run(name, work))')
+      await sleep(50)
+      steps.push('ended')
+    })
+    await queued
+    expect(steps).toEqual(['ended', 'queued for acme'])
+  })
+
+  it('is a deadlock inside detached work that awaits its own lease', async () => {
+    const [leases] = pair()
+    const work = () => leases.run('job', nothing)
+    const { queued } = await leases.run('job', () => ({ queued: leases.detach(() => leases.run('job', work)) }))
+    await expect(queued).rejects.toMatchObject(deadlock)
+  })
+
+  it('detach rejects a call that has already been made, and shows the function to pass', () => {
+    const [leases] = pair()
+    expect(() => leases.detach(Promise.resolve() as never)).toThrow('leases.detach(() =>')
   })
 
   it('is a deadlock inside a scheduled job', async () => {
