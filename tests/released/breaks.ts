@@ -34,4 +34,5 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'invalid-seeds-fail-the-start' },
   { changeset: 'unset-variables-fail-the-start' },
   { changeset: 'directories-follow-their-member' },
+  { changeset: 'methods-keep-the-state-plain' },
 ]

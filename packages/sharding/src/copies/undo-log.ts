@@ -31,13 +31,18 @@ export class UndoLog {
   /** False if the state has an instance of a class, whose changes cannot be seen or undone. */
   isComplete = true
   /** Whether the log has seen a function or a symbol. */
-  hasCode = false
+  #hasCode = false
 
   constructor(state: object) {
     this.state = state
     this.#add(state)
     this.#record(0)
     this.#firstWeight = this.#weight
+  }
+
+  /** Whether the log has seen only values that a snapshot can contain. */
+  get isPlain(): boolean {
+    return this.isComplete && !this.#hasCode
   }
 
   /** Whether the log should be replaced, since most of its objects may have left the state. */
@@ -113,7 +118,7 @@ export class UndoLog {
       if (part === old[at]) continue
       this.#weight += typeof part === 'string' ? 1 + part.length / 8 : 1
       if (typeof part === 'object' && part !== null) this.#add(part)
-      else if (typeof part === 'function' || typeof part === 'symbol') this.hasCode = true
+      else if (typeof part === 'function' || typeof part === 'symbol') this.#hasCode = true
     }
   }
 

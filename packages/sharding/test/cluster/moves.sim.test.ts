@@ -69,9 +69,12 @@ it('values keep their types in a handover', async () => {
   expect(arrived).toStrictEqual(values())
 })
 
+/** Only a method that `reads` lists can leave a value that has no snapshot. */
+const UNCHECKED = { reads: ['run'] }
+
 it('a key without a snapshot stays callable on its holder, is reported, and moves once it can', async () => {
   const { cluster, start, job, finish } = scene()
-  const a = await start('a')
+  const a = await start('a', UNCHECKED)
   const runAll = (body: (room: Room) => unknown) =>
     finish(Promise.all(KEYS.map((key) => a.rooms.for(key).run(job(body)))))
   await runAll(({ ops }) => ops.push(() => {}))
@@ -85,7 +88,7 @@ it('a key without a snapshot stays callable on its holder, is reported, and move
 
 it('a leaving host hands over a state with class instances as JSON shows them, and warns', async () => {
   const { start, job, finish } = scene()
-  const a = await start('a')
+  const a = await start('a', UNCHECKED)
   await finish(a.rooms.for('x').run(job(({ ops }) => ops.push(1, new URL('urn:room:1')))))
   const b = await start('b')
   await finish(a.node.leave())
@@ -97,7 +100,7 @@ it('a leaving host hands over a state with class instances as JSON shows them, a
 
 it('a method that makes the state unmovable during its handover is rejected, and earlier calls are kept', async () => {
   const { cluster, start, job, sleep, finish } = scene()
-  const a = await start('a')
+  const a = await start('a', { snapshot: (room: Room) => room, restore: (room: Room) => room })
   await finish(a.rooms.for('x').append(1))
   const outcome = codeOf(a.rooms.for('x').run(job(({ ops }) => sleep(3000).then(() => ops.push(() => {})))))
   await cluster.wait(10)

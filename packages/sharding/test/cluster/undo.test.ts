@@ -1,5 +1,6 @@
 // Goal: a method that fails changes nothing. Method: whole nodes on virtual time.
 import { describe, expect, it } from 'vitest'
+import { upTo } from '../../../../tests/kit/simulation/cluster.ts'
 import { codeOf, fail, never, type Room, scene } from '../../../../tests/kit/simulation/sharding-scene.ts'
 
 class Model {
@@ -70,5 +71,61 @@ describe.each([false, true])('with a method that locks what it has changed (save
     const calls = [room.append(1), room.run(failing), room.append(2)]
     expect(await finish(Promise.all(calls.map(codeOf)))).toEqual([1, 'METHOD_FAILED', 2])
     expect([await finish(room.read()), database.get('x')?.ops]).toEqual([[1, 2], hasSave ? [1, 2] : undefined])
+  })
+})
+
+describe('in a state with neither save nor snapshot', () => {
+  it.each<[string, unknown]>([
+    ['an instance of Model', new Model()],
+    ['an instance of URL', new Map([[1, new URL('urn:room:1')]])],
+    ['a function', [{ deep: () => {} }]],
+    ['a symbol', Symbol('value')],
+  ])('a method that adds %s fails and is undone, and the key still moves', async (what, value) => {
+    const { start, job, finish } = scene()
+    const a = await start('a')
+    const room = a.rooms.for('x')
+    const add = ({ ops }: Room) => ops.push('failed', value)
+    for (const method of [job(add), job(async (state) => add(state))]) {
+      const calls = [room.append(1), room.run(method).catch((error) => error), room.append(2)]
+      expect((await finish(Promise.all(calls)))[1]).toMatchObject({
+        code: 'METHOD_FAILED',
+        message: expect.stringContaining(`${what}. Provide snapshot and restore`),
+      })
+    }
+    const b = await start('b')
+    await finish(a.node.leave())
+    expect([await finish(b.rooms.for('x').read()), a.warnings]).toEqual([[1, 2, 1, 2], ['HEARSAY_HANDLER_FAILED']])
+  })
+
+  it('a method may use an instance that it removes before it ends', async () => {
+    const { start, job, finish } = scene()
+    const room = (await start('a')).rooms.for('x')
+    await finish(room.append({}))
+    await finish(room.run(job(({ ops }) => void Object.assign(ops.pop()!, { model: new Model() }))))
+    expect(await finish(codeOf(room.run(job(({ ops }) => ops.push(new Model())))))).toBe('METHOD_FAILED')
+    expect(await finish(room.append(1))).toBe(1)
+  })
+
+  it.each([2, new Model()])('a write is not blamed for the value %o of a read, and does not undo it', async (value) => {
+    const { start, job, finish } = scene()
+    const methods = { read: ({ ops }: Room) => ops.push(value) }
+    const room = (await start('a', { reads: ['read'], methods })).rooms.for('x')
+    const calls = [room.append(1), room.read(), room.run(job(fail)), room.append(3)]
+    expect(await finish(Promise.all(calls.map(codeOf)))).toEqual([1, 2, 'METHOD_FAILED', 3])
+  })
+
+  it('a write that fails does not undo a merge by onConflict', async () => {
+    const { cluster, start, job, finish } = scene()
+    const onConflict = (_: string, kept: Room, discarded: Room) => kept.ops.push(...discarded.ops)
+    const hosts = [await start('a', { onConflict }), await start('b', { onConflict })] as const
+    const keys = upTo(20).map(String)
+    cluster.isolate(hosts[0], [hosts[1]])
+    await cluster.wait(20_000)
+    for (const { rooms } of hosts) await finish(Promise.all(keys.map((key) => rooms.for(key).append(1))))
+    cluster.network.heal()
+    await cluster.wait(60_000)
+    const rooms = keys.map((key) => hosts[0].rooms.for(key))
+    await finish(Promise.all(rooms.map((room) => codeOf(room.run(job(fail))))))
+    expect(await finish(Promise.all(rooms.map((room) => room.read())))).toEqual(keys.map(() => [1, 1]))
   })
 })
