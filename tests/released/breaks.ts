@@ -35,4 +35,5 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'unset-variables-fail-the-start' },
   { changeset: 'directories-follow-their-member' },
   { changeset: 'methods-keep-the-state-plain' },
+  { changeset: 'wrappers-spread-the-storage' },
 ]

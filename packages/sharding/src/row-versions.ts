@@ -13,7 +13,7 @@ export interface RowVersion {
 export interface StoredRow {
   readonly key: string
   readonly state: RowVersion
-  /** Set by a `load` of a storage whose table a sharded state can check. */
+  /** Set by a `load` of a storage whose table a sharded state can check, and never by a `save`. */
   readonly isCheckable?: boolean
 }
 

@@ -3,26 +3,42 @@ import { type Frame, runningFrame } from '../calls/call-chain.ts'
 import type { Settings } from '../options.ts'
 import { onStoredRow } from '../row-versions.ts'
 
-/** The callbacks that have called `load` of the ready-made storage. */
-const loadingFrames = new WeakSet<Frame>()
+/** The callbacks that have read a row of the ready-made storage, and those that have written one. */
+const readers = new WeakSet<Frame>()
+const writers = new WeakSet<Frame>()
 
 onStoredRow(({ isCheckable }) => {
   const frame = runningFrame()
-  if (frame && isCheckable) loadingFrames.add(frame)
+  if (frame) (isCheckable ? readers : writers).add(frame)
 })
 
-/** For options that have no part of the storage. Other databases also have an `_etag`, so only a load can tell. */
+const hiddenStorageError = (): Error =>
+  new TypeError(
+    'load and save wrap the ready-made storage, whose table cannot be checked through them. Spread the storage first, as in { ...storage, load, save }',
+  )
+
+/**
+ * For options that have no part of the storage. A `save` that writes through it is a wrapper. A `load` that reads it
+ * may instead be migrating its rows, so that counts only if the state also has the storage's version.
+ */
 export function refusingUncheckedStorage(settings: Settings): Settings {
   const { load, save, version } = settings
-  if (!save || (version !== '_etag' && version !== '_version')) return settings
+  if (!save) return settings
+  const hasStorageVersion = version === '_etag' || version === '_version'
+  let isWrapper = false
   return {
     ...settings,
     async load(key) {
       const state = await load(key)
-      if (!loadingFrames.has(runningFrame()!)) return state
-      throw new TypeError(
-        'load and save wrap the ready-made storage, whose table cannot be checked through them. Remove version, and spread the storage first, as in { ...storage, load, save }',
-      )
+      isWrapper ||= hasStorageVersion && readers.has(runningFrame()!)
+      if (isWrapper) throw hiddenStorageError()
+      return state
+    },
+    async save(key, state) {
+      const isSaved = await save(key, state)
+      isWrapper ||= writers.has(runningFrame()!)
+      if (isWrapper) throw hiddenStorageError()
+      return isSaved
     },
   }
 }

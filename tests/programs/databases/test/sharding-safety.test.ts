@@ -99,6 +99,17 @@ describe.each(Object.entries(drivers))('storage on %s', (_name, connect) => {
     expect(await balancesOf(storage, keys)).toEqual(Array(40).fill(0))
   })
 
+  it.each([
+    ['the release', released, current],
+    ['this version', current, released],
+  ])('refuses a host of the other version that has another table than a host of %s', async (_, running, joining) => {
+    const first = await startNodeOf(running)
+    await running.shardedState(first, 'accounts', { ...connect().storage(newTable(), running), methods })
+    const second = await startNodeOf(joining, [first.address])
+    const start = joining.shardedState(second, 'accounts', { ...connect().storage(newTable(), joining), methods })
+    await expect(start).rejects.toMatchObject(refusal('another database or table'))
+  })
+
   it('deletes rows and copies, in the order of the calls', async () => {
     const [client, options, [first, second]] = [connect(), newTable(), await startPair()]
     const storage = client.storage(options)
