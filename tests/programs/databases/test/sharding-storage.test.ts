@@ -373,7 +373,7 @@ describe('the sharding guide on PostgreSQL', () => {
       ...Object.values(scope),
     )
   const handWritten = async (scope: object = {}) =>
-    run(`${blockWith('const UPDATE')} return { accounts, UPDATE }`, {
+    run(`${blockWith('UPDATE accounts SET')} return { accounts, UPDATE }`, {
       node: await startNode(),
       pool: database.admin,
       shardedState,
