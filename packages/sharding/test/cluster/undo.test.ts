@@ -1,5 +1,5 @@
 // Goal: a method that fails changes nothing. Method: whole nodes on virtual time.
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { upTo } from '../../../../tests/kit/simulation/cluster.ts'
 import { codeOf, fail, never, type Room, scene } from '../../../../tests/kit/simulation/sharding-scene.ts'
 
@@ -115,13 +115,22 @@ describe('in a state with neither save nor snapshot', () => {
   })
 
   it('a write that fails does not undo a merge by onConflict', async () => {
+    // The garbage collector would drop the undo logs, and new ones would include the merge anyway.
+    vi.stubGlobal('WeakRef', function strongRef(target: object) {
+      return { deref: () => target }
+    })
+    onTestFinished(() => void vi.unstubAllGlobals())
     const { cluster, start, job, finish } = scene()
     const onConflict = (_: string, kept: Room, discarded: Room) => kept.ops.push(...discarded.ops)
     const hosts = [await start('a', { onConflict }), await start('b', { onConflict })] as const
     const keys = upTo(20).map(String)
     cluster.isolate(hosts[0], [hosts[1]])
     await cluster.wait(20_000)
-    for (const { rooms } of hosts) await finish(Promise.all(keys.map((key) => rooms.for(key).append(1))))
+    for (const { rooms } of hosts) {
+      await finish(Promise.all(keys.map((key) => rooms.for(key).append(1))))
+      // The later copy then wins, also where it has not moved.
+      await cluster.wait(1000)
+    }
     cluster.network.heal()
     await cluster.wait(60_000)
     const rooms = keys.map((key) => hosts[0].rooms.for(key))
