@@ -61,7 +61,7 @@ export class TableGuard {
     }
   }
 
-  /** Rejects with CONFIG_INVALID if this member must not host. Without a verdict, each use of the table checks again. */
+  /** Rejects with CONFIG_INVALID if this member must not host. Without a verdict, each use checks again. */
   async admit(): Promise<void> {
     const check = async (): Promise<void> => {
       await this.#table.claim(this.#settings.name)
