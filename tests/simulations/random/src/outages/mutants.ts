@@ -43,7 +43,7 @@ export const outageMutants: readonly Mutant<OutageViolation['checker']>[] = [
     name: 'arrival of the state ignored',
     wrong: 'a node that has joined does not become ready',
     at: 'state-arrived',
-    change: code('this.#isStarted'),
+    change: code('this.#backoff !== undefined'),
     invariants: ['ready-once-joined'],
     scenario: 'one-fault',
     seed: 25,

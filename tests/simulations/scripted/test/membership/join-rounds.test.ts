@@ -1,8 +1,9 @@
 // Goal: join rounds follow `joinRetry` and `rejoinIntervalMs`, one at a time.
 // Method: a node on virtual time, whose provider records each query and lists a seed that is down.
+import { Memberlist } from '@hearsay/membership'
 import type { NodeOptions } from '@hearsay/node'
-import { expect, it } from 'vitest'
-import { Cluster } from '../../../../kit/simulation/cluster.ts'
+import { expect, it, vi } from 'vitest'
+import { Cluster, upTo } from '../../../../kit/simulation/cluster.ts'
 
 async function lonely(options: NodeOptions, queryMs = 0) {
   const cluster = new Cluster()
@@ -44,4 +45,20 @@ it('no round runs after the leave', async () => {
   await cluster.finish(member.node.leave())
   await cluster.wait(60_000)
   expect(pausesMs()).toEqual([])
+})
+
+it('start({ join }) skips known members in a long list, and waits only briefly for a silent seed', async () => {
+  const cluster = new Cluster()
+  const first = await cluster.start('first')
+  const join = [first.node.address, '10.0.9.9:7946']
+  for (const index of upTo(19)) join.push((await cluster.start(`n${index}`, first)).node.address)
+  const host = cluster.hosts.named('composed')
+  cluster.network.cut(host.address, join[1]!, 'both')
+  const { transport, system } = host.spawn().options
+  const dial = vi.spyOn(transport, 'dial')
+  const memberlist = new Memberlist({ transport, system, logger: false })
+  await cluster.finish(memberlist.start({ join }), 2000)
+  expect(memberlist.members()).toHaveLength(21)
+  expect(join.filter((seed) => memberlist.hasJoinedSeed(seed))).toHaveLength(20)
+  expect(new Set(dial.mock.calls.map(([address]) => address)).size).toBeLessThan(12)
 })
