@@ -31,6 +31,11 @@ const RETRY_MS = 500
 /** How long a required join is retried if no seed has answered. It outlasts a brief failure of a seed or a proxy. */
 const UNANSWERED_MS = 1000
 const STATE_POLL_MS = 50
+/**
+ * Delay before the seeds are examined after a change. Without it, the check of a suspect seed would fall due together
+ * with the end of the suspicion, and dial a member that is about to be declared dead.
+ */
+const WAKE_MS = 1
 
 /**
  * Matches a loopback seed without a port. Such a seed defaults to the local member's port, so it cannot reach another
@@ -250,7 +255,7 @@ export class Seeds {
 
   /** Looks at the seeds again soon. Call it when a member changes. */
   wake(): void {
-    if (this.#hasHadSeeds || this.#hasJoiner) this.#arm(this.#system.now())
+    if (this.#hasHadSeeds || this.#hasJoiner) this.#arm(this.#system.now() + WAKE_MS)
   }
 
   /** Stops the rounds of the plan, and aborts any in progress. Known addresses are still retried. */
