@@ -158,8 +158,11 @@ class Mover {
     this.#assertAllHaveHooks()
     const full = seat ? { ...seat, since: 0, isLacking: true } : null
     const step: Step = { kind: 'begin', move: this.move, seat: full, stamp: link.randomId() }
-    const copies = copiesOf(Placement.of(checkedLayout(afterStep(layout, step))))
-    const missing = copies.flatMap((copy) => missingSources(copy, (id) => link.routeTo(id) !== undefined))
+    const placement = Placement.of(checkedLayout(afterStep(layout, step)))
+    const copies = copiesOf(placement)
+    const isUp = (id: string): boolean => link.routeTo(id) !== undefined
+    const absent = [...new Set(copies.map(({ target }) => target))].filter((id) => !isUp(id))
+    const missing = [...copies.flatMap((copy) => missingSources(copy, isUp)), ...missingTargets(placement, absent)]
     // A move that cannot finish would only keep the others from their turn.
     if (missing.length > 0 && !this.move.acceptsLoss) throw new Blocked(missing)
     await this.#decide(layout, step)
