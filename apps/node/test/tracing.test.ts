@@ -1,6 +1,7 @@
 // Goal: a trace continues across calls between members, and no context reaches a handler that it was not sent to.
 // Method: the OpenTelemetry SDK with an exporter in memory, and members on loopback, whose sockets inherit the context
 // of their creator.
+import { text } from 'node:stream/consumers'
 import { context, createContextKey, propagation, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api'
 import {
   InMemorySpanExporter,
@@ -10,7 +11,7 @@ import {
   type SpanProcessor,
 } from '@opentelemetry/sdk-trace-node'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { defineRequest, defineRing } from '../src/index.ts'
+import { defineRequest, defineRing, defineStream } from '../src/index.ts'
 import { soon, start } from './nodes.ts'
 
 function registerSdk(...more: SpanProcessor[]) {
@@ -95,6 +96,27 @@ describe.each(['before', 'after'])('an SDK that is registered %s createNode', (w
     expect(server.parentSpanContext).toMatchObject({ spanId: client.spanContext().spanId, isRemote: true })
     expect(seen).toEqual([{ traceId: parent.traceId, spanId: server.spanContext().spanId, user: 'ada' }])
   })
+})
+
+it.each(['a', 'b'] as const)("continues a trace into the handler of a stream to a key's owner on %s", async (to) => {
+  const spans = registerSdk()
+  const nodes = await pair()
+  const upload = defineStream('upload')
+  nodes[to].stream(upload).handle(async (duplex) => {
+    const before = active()
+    await text(duplex)
+    duplex.end(JSON.stringify([before, active()]))
+  })
+  await nodes[to].ring('files').join()
+  for (const user of ['ada', 'bob']) {
+    const parent = await inTrace(user, () => nodes.a.ring('files').stream(upload).open('key'))
+    const seen = JSON.parse(await text(parent.result.end('body')))
+    const [client, server] = [spans(SpanKind.CLIENT).at(-1)!, spans(SpanKind.SERVER).at(-1)!]
+    const expected = { traceId: parent.traceId, spanId: server.spanContext().spanId, user }
+    expect(seen).toEqual([expected, expected])
+    expect(client.parentSpanContext?.spanId).toBe(parent.spanId)
+    expect(server.parentSpanContext?.spanId).toBe(client.spanContext().spanId)
+  }
 })
 
 it('failures set the status of both spans', async () => {

@@ -10,7 +10,7 @@ const bodies = ['first', '', 'third']
 
 function encoded(withKey: Uint8Array | undefined): Buffer[] {
   const writer = new RecordWriter(withKey)
-  return bodies.map((body, type) => Buffer.from(writer.encode(type, Buffer.from(body))))
+  return bodies.map((body, type) => Buffer.concat(writer.encode(type, Buffer.from(body))))
 }
 
 function decoded(chunks: readonly Uint8Array[], withKey: Uint8Array | undefined) {

@@ -153,6 +153,8 @@ export interface TransportStream {
   receive(handler: StreamHandler): void
   /** Queues bytes for sending. Do not modify them afterwards. Ignored on a closed stream. */
   write(bytes: Uint8Array): void
+  /** @internal Like a `write` of each piece, in one system call and without a copy. */
+  writeAll?(pieces: readonly Uint8Array[]): void
   /** Half-closes the stream once the queued data has been sent. */
   end(): void
   /** Closes the stream immediately and discards queued data. */

@@ -15,6 +15,7 @@ export interface ChannelOptions {
   readonly member: string
   readonly connection: TransportStream
   readonly keys: StreamKeys | undefined
+  readonly isOpener: boolean
   /** Whether this member has a key by now, and so must not send plain text. */
   encrypts(): boolean
   /** Called once, when the connection is closed. */
@@ -63,8 +64,11 @@ export class Channel {
 
   send(type: number, body: Uint8Array): void {
     const { connection, keys, encrypts } = this.#options
-    if (!keys && encrypts()) this.#break('it was opened before this member had a key')
-    if (this.isOpen) connection.write(this.#writer.encode(type, body))
+    if (!keys && encrypts()) this.#break('it was opened before this member had a key') // mutant: cut-plain-stream
+    if (!this.isOpen) return
+    const pieces = this.#writer.encode(type, body)
+    if (connection.writeAll) connection.writeAll(pieces)
+    else connection.write(Buffer.concat(pieces))
   }
 
   /** Sends a record whose body is a count, and then `text`. */
@@ -79,11 +83,14 @@ export class Channel {
     else this.sendCount(RecordType.credit, 0)
   }
 
-  /** Closes the connection after the records that were sent. */
+  /**
+   * Closes the connection after the records that were sent. The opener leaves that to its peer: the side that closes
+   * first keeps its port in TIME_WAIT, and an opener would run out of ports at a few hundred streams per second.
+   */
   close(): void {
     if (!this.isOpen) return
     this.#listener = undefined
-    this.#options.connection.end()
+    if (!this.#options.isOpener) this.#options.connection.end()
   }
 
   /** Closes the connection at once. */

@@ -91,7 +91,7 @@ export class MemberStream extends Duplex {
   }
 
   override _final(done: Callback): void {
-    this.#finished = done
+    this.#finished = done // mutant: await-received
     if (this.#loss) this.#settleLoss()
     else this.#channel.send(RecordType.end, noBytes)
   }
@@ -186,7 +186,7 @@ export class MemberStream extends Duplex {
   }
 
   #lost(error: Error, isClean: boolean): void {
-    if (!this.#hasPeerEnded) return void this.destroy(error)
+    if (!this.#hasPeerEnded) return void this.destroy(error) // mutant: fail-cut-stream
     this.#loss = { error, isClean }
     this.once('end', () => this.#settleLoss())
     this.#settleLoss()

@@ -22,7 +22,7 @@ import {
   streamKeys,
   ticketOf,
 } from '../wire/stream-hello.ts'
-import { Channel, TICK_MS } from './channel.ts'
+import { Channel, type ChannelOptions, TICK_MS } from './channel.ts'
 import type { StreamContext, StreamHandler, StreamOptions } from './definition.ts'
 import { localPair } from './local-pair.ts'
 import { MemberStream } from './member-stream.ts'
@@ -230,25 +230,17 @@ export class Streams {
   }
 
   #addOpened(name: string, member: string, connection: TransportStream, keys: StreamKeys | undefined): Entry {
-    const entry = this.#create(member, connection, keys, () => this.#opened.delete(entry), name)
+    const entry = this.#create({ member, connection, keys, isOpener: true }, () => this.#opened.delete(entry), name)
     this.#opened.add(entry)
     return entry
   }
 
   #accept(ticket: string, member: string, connection: TransportStream, keys: StreamKeys | undefined): void {
-    this.#accepted.set(
-      ticket,
-      this.#create(member, connection, keys, () => this.#accepted.delete(ticket), ''),
-    )
+    const entry = this.#create({ member, connection, keys, isOpener: false }, () => this.#accepted.delete(ticket), '')
+    this.#accepted.set(ticket, entry)
   }
 
-  #create(
-    member: string,
-    connection: TransportStream,
-    keys: StreamKeys | undefined,
-    remove: () => void,
-    name: string,
-  ): Entry {
+  #create(end: Omit<ChannelOptions, 'encrypts' | 'onClosed'>, remove: () => void, name: string): Entry {
     const { memberlist, system } = this.#host
     const onClosed = (): void => {
       remove()
@@ -257,8 +249,8 @@ export class Streams {
       this.#stopTicks?.()
       this.#stopTicks = undefined
     }
-    const encrypts = member === memberlist.name ? () => false : this.#encrypts
-    const channel = new Channel({ member, connection, keys, encrypts, onClosed })
+    const encrypts = end.member === memberlist.name ? () => false : this.#encrypts
+    const channel = new Channel({ ...end, encrypts, onClosed })
     const entry: Entry = { channel, stream: new MemberStream(channel, system, () => entry.name ?? name) }
     this.#stopTicks ??= detached(() => system.arm(TICK_MS, this.#tick))
     return entry

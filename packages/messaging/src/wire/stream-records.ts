@@ -32,13 +32,15 @@ export class RecordWriter {
     this.#key = key
   }
 
-  /** Returns a record that shares no memory with `body`. */
-  encode(type: number, body: Uint8Array): Uint8Array {
+  /** Returns the pieces of a record, which share no memory with `body`. */
+  encode(type: number, body: Uint8Array): Uint8Array[] {
     const header = Buffer.allocUnsafe(HEADER_BYTES)
     header.writeUIntBE(body.length, header.writeUInt8(type), 3)
-    if (!this.#key) return Buffer.concat([header, body])
+    if (!this.#key) return [Buffer.concat([header, body])]
     const cipher = createCipheriv(CIPHER, this.#key, this.#nonces.next()).setAAD(header)
-    return Buffer.concat([header, cipher.update(body), cipher.final(), cipher.getAuthTag()])
+    const encrypted = cipher.update(body)
+    cipher.final()
+    return [header, encrypted, cipher.getAuthTag()]
   }
 }
 

@@ -184,6 +184,12 @@ export class SocketStream implements TransportStream {
     socket.write(bytes)
   }
 
+  writeAll(pieces: readonly Uint8Array[]): void {
+    this.#socket.cork()
+    for (const piece of pieces) this.write(piece)
+    this.#socket.uncork()
+  }
+
   end(): void {
     if (!this.#socket.destroyed) this.#socket.end()
   }
