@@ -13,6 +13,7 @@ import { shardingMutants } from '../sharding/mutants.ts'
 import { membershipMutants } from '../swarm/mutants.ts'
 import { tickMutants } from '../ticks/mutants.ts'
 import { storeMutants } from './store.ts'
+import { streamMutants } from './streams.ts'
 
 /** The mutants of each simulation, by the name of its command. */
 export const mutantsBySimulation = {
@@ -30,5 +31,5 @@ export const mutantsBySimulation = {
   replicas: replicaMutants,
 }
 
-/** The mutants that scripted tests kill, by the name of their package. */
-export const mutantsByPackage = { kv: storeMutants, ring: ringMutants }
+/** The mutants that scripted tests kill, by the name of their package or feature. */
+export const mutantsByPackage = { kv: storeMutants, streams: streamMutants, ring: ringMutants }
