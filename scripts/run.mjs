@@ -55,6 +55,7 @@ const benchmarksWithoutGo = [
   '--release',
   '--start',
   '--handover',
+  '--streams',
 ]
 
 const [command, ...args] = process.argv.slice(2)

@@ -41,6 +41,7 @@ export const parts = [
   realTime('gossip-settings', 'bench --gossip --write'),
   realTime('sharding-speed', 'bench --sharding --write'),
   realTime('handover', 'bench --handover --write'),
+  realTime('streams', 'bench --streams --write'),
   realTime('scaling', 'bench --scaling --write'),
   realTime('ring-growth', 'bench --growth'),
   realTime('leases', 'databases faults', { env: { HEARSAY_TEST_RUNS: 'full', HEARSAY_LEASES: 'full' } }),

@@ -104,6 +104,7 @@ const nightly = [
     ...[networkFaults, processes, interop, releasedPrograms, realtime, socketIo, browser].map(inFull),
     inFull({ name: 'rooms in a browser', run: 'npx vitest run --root tests/programs/browser/rooms' }),
     bench('gossip settings beside dskit', '--gossip --quick'),
+    bench('streams beside TLS', '--streams --quick'),
     bench('failover beside memberlist', '--failover --quick'),
     ...SUPPORTED_NODES.filter((node) => node !== DEFAULT_NODE).map((node) => ({
       name: `servers under load on Node.js ${node}`,

@@ -14,6 +14,7 @@
 //   npm run bench -- --ring-stores [--json]
 //   npm run bench -- --messaging [--only requests] [--quick] [--json] [--write]
 //   npm run bench -- --messaging --only objects [--ours] [--profile DIR]
+//   npm run bench -- --streams [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --sharding [--only deploy] [--quick] [--json] [--write]
 //   npm run bench -- --cost [--only registers] [--quick] [--json] [--write] [--keys 20000] [--profile DIR]
 //   npm run bench -- --propagation [--only registrations,mimir] [--quick] [--json] [--write]
@@ -43,6 +44,7 @@ import { ringStores } from './ring-stores/main.mjs'
 import { scaling } from './scaling/main.mjs'
 import { sharding } from './sharding/main.mjs'
 import { start } from './start.mjs'
+import { streams } from './streams/main.mjs'
 import { terminalTable } from './table.mjs'
 
 /** The item groups, in table order. */
@@ -80,7 +82,7 @@ const suitesByOption = {
   commit: ['propagation'],
   keys: ['cost'],
   checkout: ['change-path'],
-  profile: ['propagation', 'messaging', 'cost', 'scaling', 'handover'],
+  profile: ['propagation', 'messaging', 'cost', 'scaling', 'handover', 'streams'],
 }
 
 const goSides = {}
@@ -117,6 +119,7 @@ async function runSuite(options) {
   if (options['change-path']) return changePath(options)
   if (options.scaling) return scaling(options)
   if (options.messaging) return messaging(options)
+  if (options.streams) return streams(options)
   if (options.sharding) return sharding(options)
   if (options.cost) return cost(options)
   if (options.failover) return failover(options)
@@ -183,6 +186,7 @@ function optionsOf(args) {
       scaling: { type: 'boolean', default: false },
       messaging: { type: 'boolean', default: false },
       ours: { type: 'boolean', default: false },
+      streams: { type: 'boolean', default: false },
       sharding: { type: 'boolean', default: false },
       cost: { type: 'boolean', default: false },
       keys: { type: 'string' },
