@@ -1206,6 +1206,9 @@ importers:
         specifier: workspace:^
         version: link:../../../packages/transport
     devDependencies:
+      '@fastify/websocket':
+        specifier: 'catalog:'
+        version: 11.3.8
       '@opentelemetry/api':
         specifier: 'catalog:'
         version: 1.9.1
@@ -1218,6 +1221,9 @@ importers:
       '@types/express':
         specifier: 'catalog:'
         version: 5.0.6
+      '@types/ws':
+        specifier: 'catalog:'
+        version: 8.18.2
       eventsource-parser:
         specifier: 'catalog:'
         version: 3.0.6
@@ -1236,6 +1242,9 @@ importers:
       pm2:
         specifier: 'catalog:'
         version: 7.0.4
+      ws:
+        specifier: 'catalog:'
+        version: 8.23.4
 
   tests/programs/interop:
     dependencies:
