@@ -51,6 +51,7 @@ const frameworks = {
       createServer(async (request, response) => {
         if (request.method === 'POST') response.end(await digest(request))
         else if (request.url.endsWith('/endless')) pipeline(download(), response).catch(() => {})
+        else if (request.url.endsWith('/large')) response.end(Buffer.alloc(20_000_000))
         else response.writeHead(request.method === 'PUT' ? 413 : 200).end(NAME)
       }),
     ),

@@ -77,6 +77,18 @@ it.each([
   expect(await text(socket)).toMatch(`HTTP/1.1 ${status} `)
 })
 
+it.each(['close', 'keep-alive'])('delivers all of a download to a slow client that asks for %s', async (connection) => {
+  const { edge, room } = await cluster.roles('http')
+  const { sent, response } = begin(edge, `${room}/large`, { headers: { connection } })
+  sent.end()
+  let bytes = 0
+  for await (const chunk of await response) {
+    bytes += chunk.length
+    await sleep(1)
+  }
+  expect(bytes).toBe(20_000_000)
+})
+
 // From Node.js 22, `pipeline` throws if a destination has already closed.
 it.each([
   ['request', ''],
