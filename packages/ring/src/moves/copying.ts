@@ -1,6 +1,6 @@
 /** Copies items between two instances, in batches that the receiver asks for. */
-import { decodeData, encodeData } from '@hearsay/encoding/plain-data'
-import { codeOf, detached, droppable, messageOf } from '@hearsay/runtime/internal'
+import { decodeData, encodePooledData } from '@hearsay/encoding/plain-data'
+import { codeOf, detached, droppable, isThenable, messageOf } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { KeyRanges } from '../lookup/range-set.ts'
 import type { Handover } from '../options/handover.ts'
@@ -8,12 +8,12 @@ import type { Layout } from './layout.ts'
 import { Outdated, type RingLink } from './link.ts'
 import { type Group, Placement, rangesOfGroups } from './placement.ts'
 import { type Copy, copiesOf, missingSources } from './plan.ts'
-import type { InstanceCalls, Progress, PullOutcome } from './protocol.ts'
+import type { Batch, InstanceCalls, Progress, PullOutcome } from './protocol.ts'
 
 /** Size at which a batch is full. A larger one would delay the requests that share its connection. */
 export const MAX_BATCH_BYTES = 128 * 1024
-/** Maximum size of one item, which has to fit into a response. */
-export const MAX_ITEM_BYTES = 16 * 1024 * 1024
+/** Maximum size of one item: what a response can carry. */
+export const MAX_ITEM_BYTES = 20 * 1024 * 1024 - 128
 /** Maximum number of items in a batch, so that writing them does not hold up the event loop. */
 const MAX_BATCH_ITEMS = 1024
 /** Maximum number of sources that an instance reads at once. Each has one batch in flight, and one being written. */
@@ -23,8 +23,14 @@ export const MAX_CURSORS = 2048
 /** How long a source may take for one batch. */
 const READ_TIMEOUT_MS = 60_000
 const RETRY_MS = 250
+/** How long a source may fail, as with a full disk, before its keys are copied from the other replicas. */
+const FAILING_SOURCE_MS = 3000
 
-type Batch = Exclude<InstanceCalls['read'][1], 'empty'>
+interface Cursor {
+  readonly iterator: Iterator<unknown> | AsyncIterator<unknown>
+  /** An item that was too large to join the previous batch. */
+  next?: Uint8Array | undefined
+}
 
 const invalidItem = (message: string): RingError => new RingError('OPTION_INVALID', message)
 
@@ -32,55 +38,63 @@ const invalidItem = (message: string): RingError => new RingError('OPTION_INVALI
 export class Cursors {
   readonly #link: RingLink
   readonly #hooks: Handover
-  readonly #open = new Map<number, Iterator<unknown> | AsyncIterator<unknown>>()
+  readonly #open = new Map<number, Cursor>()
 
   constructor(link: RingLink, hooks: Handover) {
     this.#link = link
     this.#hooks = hooks
   }
 
-  async read({ cursor, bounds }: InstanceCalls['read'][0]): Promise<Batch> {
+  async read({ cursor, bounds }: InstanceCalls['read'][0]): Promise<InstanceCalls['read'][1]> {
     if (bounds === null && !this.#open.has(cursor)) throw new RingError('MOVE_FAILED', 'the cursor was closed')
-    const items: Uint8Array[] = []
-    let sizeBytes = 0
     try {
-      const iterator = bounds ? await this.#begin(cursor, KeyRanges.ofBounds(bounds)) : this.#open.get(cursor)!
-      let isLast = false
-      while (!isLast && sizeBytes < MAX_BATCH_BYTES && items.length < MAX_BATCH_ITEMS) {
-        const { done, value } = await iterator.next()
-        isLast = done === true
-        if (isLast) break
-        const item = encodeData(value, 'an item', invalidItem)
-        if (item.length > MAX_ITEM_BYTES) throw invalidItem(`an item has more than ${MAX_ITEM_BYTES} bytes`)
-        items.push(item)
-        sizeBytes += item.length
-      }
+      const open = bounds ? await this.#begin(cursor, KeyRanges.ofBounds(bounds)) : this.#open.get(cursor)!
+      const { bytes, sizes, isLast } = await this.#nextBatch(open)
+      this.#link.counters.itemsSent += sizes.length
+      this.#link.counters.bytesSent += bytes.length
       // An iterator that was closed meanwhile also says that it is done.
-      isLast &&= this.#open.delete(cursor)
-      this.#link.counters.itemsSent += items.length
-      this.#link.counters.bytesSent += sizeBytes
-      return { items, isLast }
+      return { bytes, sizes, isLast: isLast && this.#open.delete(cursor) }
     } catch (error) {
       this.#close(cursor)
-      return { items: [], isLast: false, hookError: messageOf(error) }
+      return { hookError: messageOf(error) }
     }
+  }
+
+  async #nextBatch(cursor: Cursor): Promise<Batch> {
+    const items = cursor.next ? [cursor.next] : []
+    let sizeBytes = cursor.next?.length ?? 0
+    let isLast = false
+    cursor.next = undefined
+    while (sizeBytes < MAX_BATCH_BYTES && items.length < MAX_BATCH_ITEMS && !isLast && !cursor.next) {
+      const result = cursor.iterator.next()
+      const { done, value } = isThenable(result) ? await result : result
+      isLast = done === true
+      if (isLast) break
+      const item = encodePooledData(value, 'an item', invalidItem)
+      if (item.length > MAX_ITEM_BYTES) throw invalidItem(`an item has more than ${MAX_ITEM_BYTES} bytes`)
+      if (item.length > MAX_BATCH_BYTES && items.length > 0) cursor.next = item
+      else items.push(item)
+      sizeBytes += item.length
+    }
+    const bytes = items.length === 1 ? items[0]! : Buffer.concat(items)
+    return { bytes, sizes: items.map(({ length }) => length), isLast }
   }
 
   closeAll(): void {
     for (const cursor of [...this.#open.keys()]) this.#close(cursor)
   }
 
-  async #begin(cursor: number, ranges: KeyRanges): Promise<Iterator<unknown> | AsyncIterator<unknown>> {
+  async #begin(cursor: number, ranges: KeyRanges): Promise<Cursor> {
     const items = Object(await detached(() => this.#hooks.read(ranges)))
     const iterator = (items[Symbol.asyncIterator] ?? items[Symbol.iterator])?.call(items)
     if (iterator === undefined) throw invalidItem('it must yield the items, or return a list of them')
     if (this.#open.size >= MAX_CURSORS) this.#close(this.#open.keys().next().value!)
-    this.#open.set(cursor, iterator)
-    return iterator
+    this.#open.set(cursor, { iterator })
+    return this.#open.get(cursor)!
   }
 
   #close(cursor: number): void {
-    const iterator = this.#open.get(cursor)
+    const iterator = this.#open.get(cursor)?.iterator
     this.#open.delete(cursor)
     void droppable((async () => iterator?.return?.())())
   }
@@ -99,8 +113,9 @@ export class Pull {
   readonly #signal: AbortSignal
   /** For each group, the sources that have been read completely. */
   readonly #copied = new Map<Group, Set<string>>()
-  /** The sources that are not running, or have no data. */
+  /** The sources that are not running, have no data, or keep failing. */
   readonly #gone = new Set<string>()
+  readonly #failingSinceMs = new Map<string, number>()
 
   constructor(link: RingLink, hooks: Handover, layout: Layout, id: string, signal: AbortSignal) {
     this.#link = link
@@ -155,27 +170,39 @@ export class Pull {
         codeOf(error) === 'INSTANCE_UNREACHABLE' ? 'empty' : undefined,
       )
       if (this.#signal.aborted) throw new Outdated()
-      if (batch === undefined) return link.pause(RETRY_MS, this.#signal)
+      if (batch === undefined) return this.#failed(source)
       if (batch === 'empty') return void this.#gone.add(source)
-      if (batch.hookError !== undefined) throw new HookFailure(`handover.read of ${source} failed: ${batch.hookError}`)
+      if ('hookError' in batch) throw new HookFailure(`handover.read of ${source} failed: ${batch.hookError}`)
+      this.#failingSinceMs.delete(source)
       if (!batch.isLast) next = read(null)
-      await this.#write(batch.items)
+      await this.#write(batch)
       if (batch.isLast) break
     }
     for (const group of groups) if (!this.#copied.get(group)?.add(source)) this.#copied.set(group, new Set([source]))
   }
 
-  async #write(encoded: readonly Uint8Array[]): Promise<void> {
-    if (encoded.length === 0) return
+  async #failed(source: string): Promise<void> {
+    const now = this.#link.host.system.now()
+    const sinceMs = this.#failingSinceMs.get(source) ?? now
+    this.#failingSinceMs.set(source, sinceMs)
+    if (now - sinceMs >= FAILING_SOURCE_MS) this.#gone.add(source)
+    else await this.#link.pause(RETRY_MS, this.#signal)
+  }
+
+  async #write({ bytes, sizes }: Batch): Promise<void> {
+    if (sizes.length === 0) return
     try {
-      const items = encoded.map((item) => decodeData(item, invalidItem))
+      let end = 0
+      const items = sizes.map((size) => {
+        end += size
+        return decodeData(bytes.subarray(end - size, end), invalidItem)
+      })
       await detached(() => this.#hooks.write(items))
     } catch (error) {
       throw new HookFailure(`handover.write of ${this.#id} failed: ${messageOf(error)}`)
     }
-    const bytes = encoded.reduce((sum, { length }) => sum + length, 0)
-    this.progress = { items: this.progress.items + encoded.length, bytes: this.progress.bytes + bytes }
-    this.#link.counters.itemsReceived += encoded.length
-    this.#link.counters.bytesReceived += bytes
+    this.progress = { items: this.progress.items + sizes.length, bytes: this.progress.bytes + bytes.length }
+    this.#link.counters.itemsReceived += sizes.length
+    this.#link.counters.bytesReceived += bytes.length
   }
 }

@@ -1,5 +1,5 @@
 /** One instance's data in a ring with `handover`: which requests it accepts, and its part in the moves of all. */
-import { detached, droppable, messageOf } from '@hearsay/runtime/internal'
+import { detached, droppable, messageOf, TimeLimit } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { KeyRanges } from '../lookup/range-set.ts'
 import type { Handover } from '../options/handover.ts'
@@ -10,12 +10,15 @@ import type { RingLink } from './link.ts'
 import { Placement } from './placement.ts'
 import type { InstanceCalls, InstanceRequest, InstanceResponse, PullOutcome, State } from './protocol.ts'
 import { formatRecord, type InstanceRecord } from './record.ts'
+import { TimedHooks } from './timed-hooks.ts'
 import { NO_VOTE, voted } from './votes.ts'
 
 /** Appended to the version in a request for a key whose replica the receiver will no longer be. */
 export const OUTGOING = '.outgoing'
 /** How long the response to `pull` waits for the copies to end. */
 const PULL_WAIT_MS = 250
+/** The age from which a handler counts as hung. Its request has timed out, unless that has a longer limit. */
+const HUNG_HANDLER_MS = 30_000
 
 type Calls = { [Op in keyof InstanceCalls]: (args: InstanceCalls[Op][0]) => Promise<InstanceCalls[Op][1]> }
 
@@ -31,13 +34,13 @@ export class Holder {
   /** Set by a leave, after which nothing is kept for a later join. */
   isLeaving = false
   readonly #link: RingLink
-  readonly #hooks: Handover
+  readonly #hooks: TimedHooks
   readonly #file: RecordStore | undefined
   readonly #cursors: Cursors
   readonly #onClosed: () => void
   #unsubscribe: (() => void) | undefined
-  /** The handlers that are running. */
-  readonly #running = new Set<Promise<unknown>>()
+  /** The handlers that are running, with their start times, oldest first. */
+  readonly #running = new Map<Promise<unknown>, number>()
   /** Aborts when the layout changes. */
   #epoch = new AbortController()
   #pull: { readonly pull: Pull; readonly absent: string; readonly outcome: Promise<PullOutcome> } | undefined
@@ -61,7 +64,7 @@ export class Holder {
     this.id = id
     this.record = record
     this.#link = link
-    this.#hooks = hooks
+    this.#hooks = new TimedHooks(hooks, link.host.system)
     this.#file = file
     this.#cursors = new Cursors(link, hooks)
   }
@@ -103,7 +106,7 @@ export class Holder {
   handling(handler: Promise<unknown> | undefined): void {
     this.hasServed = true
     if (handler === undefined) return
-    this.#running.add(handler)
+    this.#running.set(handler, this.#link.host.system.now())
     void handler.then(() => this.#running.delete(handler))
   }
 
@@ -141,7 +144,7 @@ export class Holder {
       if (surplus.isEmpty || this.#isClosed) return
       this.#dropping = surplus
       try {
-        await Promise.all([...this.#running, this.save()])
+        await Promise.all([this.#awaitHandlers(), this.save()])
         await detached(() => this.#hooks.drop(surplus))
         record.held = [...KeyRanges.ofBounds(record.held).without(surplus).bounds]
         this.#hold()
@@ -211,6 +214,23 @@ export class Holder {
     return result
   }
 
+  /** Waits for the handlers that are running now. Resolves with false if one of them hangs. */
+  async #awaitHandlers(): Promise<boolean> {
+    const { system } = this.#link.host
+    let haveEnded = true
+    for (const [handler, startMs] of [...this.#running]) {
+      const limit = new TimeLimit(system, startMs + HUNG_HANDLER_MS - system.now())
+      if (this.#running.has(handler) && !(await limit.allows(handler))) haveEnded = false
+    }
+    return haveEnded
+  }
+
+  /** If it rejects, the reader copies from the other replicas, as if this one were stopped. */
+  async #beginRead(): Promise<void> {
+    const [haveEnded] = await Promise.all([this.#awaitHandlers(), this.save()])
+    if (!haveEnded) throw new RingError('MOVE_FAILED', `a request handler of ${this.id} hangs`)
+  }
+
   async #copyAll(pull: Pull, layout: Layout, absent: readonly string[]): Promise<PullOutcome> {
     const outcome = await pull.run(absent)
     if (outcome.outcome !== 'done' || this.record.layout !== layout) return outcome
@@ -249,13 +269,13 @@ export class Holder {
       const isRunning = this.#link.pause(PULL_WAIT_MS, ended.signal).then((): PullOutcome => ({ outcome: 'running' }))
       const outcome = await Promise.race([this.#pull.outcome, isRunning]).finally(() => ended.abort())
       if (outcome.outcome === 'done') await this.save()
-      return { ...outcome, ...pull.progress }
+      return { ...outcome, ...pull.progress, isInHook: this.#hooks.isWorking }
     },
     read: async (request) => {
       if (this.#state === 'empty') return 'empty'
       if (this.#state === 'starting') throw new RingError('MOVE_FAILED', `${this.id} is starting`)
       // A write of an earlier layout is not sent to the reader, so it has to be among the items.
-      if (request.bounds) await Promise.all([...this.#running, this.save()]) // mutant: drain-source
+      if (request.bounds) await this.#beginRead() // mutant: drain-source
       return this.#cursors.read(request)
     },
     seal: async ({ isWhole }) => {

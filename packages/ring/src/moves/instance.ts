@@ -20,6 +20,8 @@ export const FORGET_STALL_MS = 10_000
 /** Interval at which an instance compares layouts with a few others, and raises its generation if it has served. */
 const ROUND_MS = 15_000
 const PEERS_PER_ROUND = 3
+/** How long an instance that has joined waits for the verdict on those that were silent, which it may be replacing. */
+const REPLACES_FOR_MS = 60_000
 /** Interval of the routine while something is unfinished, and its minimum. */
 const BUSY_MS = 500
 const MIN_PAUSE_MS = 50
@@ -51,6 +53,12 @@ export class MovingInstance {
   #routine: Promise<unknown> = Promise.resolve()
   /** Since when each other instance has been stopped. */
   #stoppedSince = new Map<string, number>()
+  #silentAtJoin: { readonly ids: readonly string[]; readonly untilMs: number } | undefined
+  /**
+   * Set if the data is from the volume. A generation between these two was reported by an earlier process after the
+   * volume was written. `unasked` has the instances that have not said which they know.
+   */
+  #volume: { readonly savedGeneration: number; ownGeneration: number; readonly unasked: Set<string> } | undefined
   #shown: string | undefined
   /** Set when the last instance of a ring leaves, and its data ends with its process. */
   #hasEnded = false
@@ -91,6 +99,8 @@ export class MovingInstance {
       // A volume can turn out to be old, or the instance to have been removed in its absence.
       do await this.#acquire(signal).then(() => this.#check(signal))
       while (!this.hasKeys)
+      await this.#greetRivals()
+      if (this.#replaced.length > 0) await this.#removeDead(this.#settings.forgetAfterMs, signal)
     })()
     this.#routine = joining.then(
       () => this.#runRoutine(signal),
@@ -152,6 +162,7 @@ export class MovingInstance {
     const untilMs = link.host.system.now() + JOIN_STALL_MS
     while (!this.hasKeys) {
       signal.throwIfAborted()
+      this.#volume = undefined
       await this.#show(InstanceState.PENDING)
       await link.refresh()
       if (link.layout && (await this.#isAbandoned(link.layout))) link.set(undefined)
@@ -189,6 +200,11 @@ export class MovingInstance {
       stallMs: JOIN_STALL_MS,
       signal,
     })
+    if (kind !== 'join' || !holder.hasData) return
+    const { seats } = link.layout!
+    const answers = await Promise.all(seats.map(({ id }) => link.greet(id)))
+    const ids = seats.flatMap(({ id }, at) => (answers[at] ? [] : [id]))
+    this.#silentAtJoin = { ids, untilMs: link.host.system.now() + REPLACES_FOR_MS }
   }
 
   /** A join of this instance's previous process may still be in the layout. */
@@ -216,6 +232,8 @@ export class MovingInstance {
     const { isUnplaced } = holder.record
     const obstacles = obstaclesToFounding(link, holder.id, isUnplaced)
     if (obstacles.length > 0 || link.host.isUnjoined()) return obstacles // mutant: no-second-founding
+    // Seeds that restart together know only each other, and would answer reads from an empty ring.
+    if (!isUnplaced && link.host.isNewCluster()) return []
     const earlier = link.host
       .view()
       .instances.filter(({ id, versions }) => id !== holder.id && handoverIn(versions) === UNPLACED)
@@ -240,31 +258,51 @@ export class MovingInstance {
     return { id, zone: this.#settings.zone, tokens, member: this.#link.host.name }
   }
 
-  /** Asks the other instances whether this one has run since its volume was written. It serves only afterwards. */
+  /**
+   * Asks the other instances whether this one has run since its volume was written. It serves only after an answer, and
+   * asks those that are stopped when they return.
+   */
   async #check(signal: AbortSignal): Promise<void> {
     const [link, { holder }] = [this.#link, this]
-    if (holder.isChecked || !holder.hasData) return
-    const { generation } = holder.record
-    const others = link.layout!.seats.filter(({ id }) => id !== holder.id)
+    if (!holder.hasData) return
+    const { isChecked, record } = holder
+    const others = link.layout!.seats.flatMap(({ id }) => (id === holder.id ? [] : [id]))
+    if (!isChecked)
+      this.#volume ??= {
+        savedGeneration: record.generation,
+        ownGeneration: Number.POSITIVE_INFINITY,
+        unasked: new Set(others),
+      }
+    const asked = isChecked ? others.filter((id) => this.#volume?.unasked.has(id) && link.routeTo(id)) : others
+    if (isChecked && asked.length === 0) return
     let answerCount = 0
     const ended = new AbortController()
-    const ask = async ({ id }: Seat): Promise<void> => {
-      const answer = await link.hello(id, { from: holder.id })
-      if (answer === undefined) return
-      holder.record.generation = Math.max(holder.record.generation, answer.generation)
-      if (answer.generation > generation && !holder.isChecked) holder.record.filled = null // mutant: old-volume
+    const ask = async (id: string): Promise<void> => {
+      if (!this.#learn(id, await link.hello(id, { from: holder.id }))) return
       if (++answerCount === 1) void pause(link.host.system, CHECK_WAIT_MS, ended.signal).then(() => ended.abort())
     }
     const stopListening = whenAborted(signal, () => ended.abort())
     await Promise.race([
-      Promise.all(others.map(ask)),
+      Promise.all(asked.map(ask)),
       new Promise((resolve) => whenAborted(ended.signal, () => resolve(null))),
     ])
     stopListening()
     ended.abort()
+    if (isChecked) return
     // Alone, it is no quorum anyway.
     holder.isChecked = answerCount > 0 || others.length === 0 || link.placement?.quorum === 1
     if (holder.isChecked && holder.hasData) await this.#compare(true).catch(() => {})
+  }
+
+  /** Notes the generation that another instance knows of this one. Returns whether it has answered. */
+  #learn(id: string, answer: { readonly generation: number } | undefined): boolean {
+    if (answer === undefined) return false
+    const [{ record }, volume, { generation }] = [this.holder, this.#volume, answer]
+    const isOld = volume !== undefined && generation > volume.savedGeneration && generation < volume.ownGeneration
+    if (isOld) record.filled = null // mutant: old-volume
+    record.generation = Math.max(record.generation, generation)
+    volume?.unasked.delete(id)
+    return true
   }
 
   /** Compares layouts with other instances, and tells them the volume's generation. */
@@ -275,16 +313,15 @@ export class MovingInstance {
     // The clock keeps it above the generations of a lost volume, which a stopped instance may remember.
     const raised = Math.max(record.generation + 1, Math.floor(link.host.system.wallNow()))
     if (holder.isChecked && (withAll || holder.hasServed)) record.generation = raised
+    if (holder.isChecked && this.#volume) this.#volume.ownGeneration = Math.min(this.#volume.ownGeneration, raised)
     holder.hasServed = false
     const { generation } = record
     await holder.save()
     const asked = link.sample(others, withAll ? others.length : PEERS_PER_ROUND)
-    const answers = asked.map((id) => link.hello(id, { from: holder.id, generation }))
     const ended = new AbortController()
-    const raise = (known = 0): void => {
-      record.generation = Math.max(record.generation, known)
-    }
-    const isDone = Promise.all(answers.map(async (answer) => raise((await answer)?.generation)))
+    const isDone = Promise.all(
+      asked.map(async (id) => this.#learn(id, await link.hello(id, { from: holder.id, generation }))),
+    )
     await Promise.race([isDone, pause(link.host.system, CHECK_WAIT_MS, ended.signal)]).finally(() => ended.abort())
     await holder.save()
   }
@@ -314,16 +351,7 @@ export class MovingInstance {
   async #repair(isRound: boolean, signal: AbortSignal): Promise<void> {
     const [link, { holder }] = [this.#link, this]
     const { record } = holder
-    const lineage = link.layout?.lineage
-    const rivals = link.host.view().instances.filter(({ versions }) => (lineageIn(versions) ?? lineage) !== lineage)
-    await Promise.all(
-      link
-        .sample(
-          rivals.map((rival) => rival.id),
-          PEERS_PER_ROUND,
-        )
-        .map((rival) => link.greet(rival)),
-    )
+    await this.#greetRivals()
     if (record.isUnplaced) await this.#found()
     await this.#check(signal)
     if (!this.hasKeys) await this.#acquire(signal)
@@ -332,9 +360,23 @@ export class MovingInstance {
     if (link.layout?.move) await link.refresh()
     await this.#spread(signal)
     await holder.dropSurplus()
-    if (!isRound) return
-    await this.#compare(false)
-    await this.#removeDead(this.#settings.forgetAfterMs, signal)
+    if (isRound) await this.#compare(false)
+    if (isRound || this.#replaced.length > 0) await this.#removeDead(this.#settings.forgetAfterMs, signal)
+  }
+
+  /** The instances that are removed as soon as they are dead. */
+  get #replaced(): readonly string[] {
+    const silent = this.#silentAtJoin
+    return silent && this.#link.host.system.now() < silent.untilMs ? silent.ids : []
+  }
+
+  /** Settles which lineage is the ring, if the entries show another. */
+  async #greetRivals(): Promise<void> {
+    const link = this.#link
+    const lineage = link.layout?.lineage
+    const isRival = ({ versions }: InstanceView): boolean => (lineageIn(versions) ?? lineage) !== lineage
+    const rivals = link.host.view().instances.flatMap((entry) => (isRival(entry) ? [entry.id] : []))
+    await Promise.all(link.sample(rivals, PEERS_PER_ROUND).map((rival) => link.greet(rival)))
   }
 
   /** Has the replicas copy the data that the instance had before it got its seat. */
@@ -365,7 +407,7 @@ export class MovingInstance {
     this.#stoppedSince = new Map(stopped.map(({ id }) => [id, this.#stoppedSince.get(id) ?? now]))
     for (const [id, sinceMs] of this.#stoppedSince) {
       const isNeeded = (): boolean => isSeated(id) && link.routeTo(id) === undefined
-      if (isSeated(id) && now - sinceMs < afterMs) continue
+      if (isSeated(id) && now - sinceMs < afterMs && !this.#replaced.includes(id)) continue
       await runMove(link, { kind: 'leave', id, isNeeded, stallMs: FORGET_STALL_MS, blockedMs: 0, signal }).catch(
         () => {},
       )

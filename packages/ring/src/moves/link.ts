@@ -33,6 +33,8 @@ export interface MovesHost {
   members(): readonly string[]
   /** Whether this member has seeds, is not one of them, and has never been in a cluster. */
   isUnjoined(): boolean
+  /** Whether all known members have just started, so that an existing cluster may not have found them yet. */
+  isNewCluster(): boolean
   request(member: string, body: unknown, time: RequestTime): Promise<unknown>
   /** Calls `onChange` when the entries change, or a member dies. Returns a function that unsubscribes. */
   watch(onChange: () => void): () => void
@@ -218,14 +220,19 @@ export class RingLink {
 
   /**
    * Two lineages exist if an instance has founded the ring while it could not reach the others. One that can serve
-   * calls wins, then one of which any instance is known, and then the older one.
+   * calls, now or when its kept instances return, wins, then one of which any instance is known, and then the older
+   * one.
    */
   #outranks(a: Layout, b: Layout, hasDataOfA: boolean): boolean {
+    const view = this.host.view()
+    const mayServe = (id: string): boolean =>
+      this.routeTo(id) !== undefined || isKept(view.instance(id)!.versions, false)
     const rankOf = (layout: Layout): number => {
       const holders = this.holdersOf(layout.lineage)
-      const liveCount = holders.filter((id) => this.routeTo(id) !== undefined).length
-      const isServing = liveCount >= Placement.of(layout).quorum && 2 * liveCount > layout.seats.length
-      return isServing ? 2 : Number(holders.length > 0 || (layout === a && hasDataOfA))
+      const ownCount = Number(layout === a && hasDataOfA)
+      const count = holders.filter(mayServe).length + (holders.length > 0 ? ownCount : 0)
+      const canServe = count >= Placement.of(layout).quorum && 2 * count > layout.seats.length
+      return canServe ? 2 : Number(holders.length + ownCount > 0)
     }
     return (rankOf(a) - rankOf(b) || b.lineage - a.lineage) > 0
   }

@@ -225,7 +225,7 @@ class Mover {
         await link.pause(POLL_MS, this.#request.signal)
         continue
       }
-      if (status.bytes > (progress.get(id)?.bytes ?? 0)) this.#progressAtMs = link.host.system.now()
+      if (status.isInHook || status.bytes > (progress.get(id)?.bytes ?? 0)) this.#progressAtMs = link.host.system.now()
       progress.set(id, status)
       const sum = (name: keyof Progress): number => [...progress.values()].reduce((all, each) => all + each[name], 0)
       if (link.driving.has(this.move.run)) link.driving.set(this.move.run, { items: sum('items'), bytes: sum('bytes') })

@@ -15,6 +15,12 @@ export interface Progress {
   readonly bytes: number
 }
 
+export interface Batch {
+  readonly bytes: Uint8Array
+  readonly sizes: readonly number[]
+  readonly isLast: boolean
+}
+
 /** The requests to an instance, with their results. */
 export interface InstanceCalls {
   /** Compares layouts. An instance also reports the generation of its volume, and learns the latest known one. */
@@ -24,12 +30,12 @@ export interface InstanceCalls {
   ]
   /** Asks for a promise, or with `step` for its acceptance. */
   vote: [{ readonly ballot: number; readonly step: Step | null }, Vote & { readonly hasData: boolean }]
-  /** Starts the instance's copies, or waits a moment for them. */
-  pull: [{ readonly absent: readonly string[] }, Progress & PullOutcome]
-  /** Returns the next encoded items of a cursor. `bounds` opens it. */
+  /** Starts the instance's copies, or waits a moment for them. `isInHook` counts as progress. */
+  pull: [{ readonly absent: readonly string[] }, Progress & PullOutcome & { readonly isInHook?: boolean }]
+  /** Returns the next items of a cursor, encoded one after the other. `bounds` opens it. */
   read: [
     { readonly cursor: number; readonly bounds: readonly number[] | null },
-    { readonly items: readonly Uint8Array[]; readonly isLast: boolean; readonly hookError?: string } | 'empty',
+    Batch | { readonly hookError: string } | 'empty',
   ]
   /** Makes the instance refuse requests for the keys that it loses, or for all keys, until the next layout. */
   seal: [{ readonly isWhole: boolean }, null]

@@ -1,6 +1,6 @@
 /** Connects the moves of a member's rings to its memberlist and its messaging. */
 import type { ProblemLogger } from '@hearsay/runtime'
-import { runsHearsay } from '@hearsay/runtime/internal'
+import { runsHearsay, startedAtMs } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import type { MemberDeathWatch, WatchDeathsOptions } from '../members/watch-deaths.ts'
 import type { MovesHost } from '../moves/link.ts'
@@ -14,7 +14,12 @@ import type { Ring } from './ring.ts'
 /** Maximum number of rings for which a member answers without having opened them. */
 export const MAX_WITNESSED_RINGS = 1024
 
+/** The time in which a running cluster finds a seed that has restarted. Its members dial it about every 2 s. */
+const FOUND_WITHIN_MS = 3000
+
 export interface MemberMovesOptions {
+  /** Whether all members run in this process, as in samples and tests. */
+  readonly isInProcess: boolean
   readonly memberlist: WatchDeathsOptions['memberlist'] & {
     reportMoves(report: () => string): void
     readonly seeds: { readonly areAllOthers: boolean }
@@ -33,10 +38,12 @@ export interface MemberMovesOptions {
 
 export class MemberMoves {
   readonly #options: MemberMovesOptions
+  readonly #startMs: number
   readonly #rings = new Map<string, RingMoves>()
 
   constructor(options: MemberMovesOptions) {
     this.#options = options
+    this.#startMs = options.system.now()
     options.messaging.handle(MOVES_REQUEST, (request: InstanceRequest | MemberRequest) => {
       if (!this.#rings.has(request.ring) && this.#rings.size >= MAX_WITNESSED_RINGS)
         throw new RingError('MOVE_FAILED', `this member already takes part in ${MAX_WITNESSED_RINGS} rings`)
@@ -76,6 +83,12 @@ export class MemberMoves {
           .sort((a, b) => a.incarnation - b.incarnation || (a.name < b.name ? -1 : 1))
           .map(({ name }) => name),
       isUnjoined: () => memberlist.seeds.areAllOthers && !memberlist.hasMerged,
+      isNewCluster: () => {
+        if (this.#options.isInProcess || system.now() - this.#startMs >= FOUND_WITHIN_MS) return false
+        // An incarnation has the start time in whole seconds.
+        const latestMs = system.wallNow() - FOUND_WITHIN_MS - 1000
+        return !live().some(({ incarnation }) => (startedAtMs(incarnation) ?? latestMs) < latestMs)
+      },
       request: (member, body, time) => messaging.request(member, MOVES_REQUEST, body, time),
       watch: (onChange) => cluster.watch(key, onChange),
       removeEntry: (id) => reader.removeEntry(id),

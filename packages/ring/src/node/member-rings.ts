@@ -234,6 +234,7 @@ export class MemberRings {
     this.#openStream = messaging.connectRingStreams((key, moved) => movedKeys.watch(key, moved))
     if (!this.#writesMarks) return
     this.#moves = new MemberMoves({
+      isInProcess: memberlist.storeSupport().isInProcess,
       memberlist,
       messaging: messaging.methods,
       deaths: this.#deaths,
