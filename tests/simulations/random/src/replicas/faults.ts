@@ -52,7 +52,9 @@ function inject(scene: Scene, { machines, hosts }: Deployment, durationMs: numbe
     return `the link ${isOneWay ? 'from' : 'between'} ${one.id} ${isOneWay ? 'to' : 'and'} ${other.id} is cut`
   }
   // Machines that are added later are on the other side.
-  const side = running.slice(0, 1 + Math.floor((scene.random() * running.length) / 2))
+  const drawn = running.slice(0, 1 + Math.floor((scene.random() * running.length) / 2))
+  // Two instances that have met only each other could not tell this cluster from a new one.
+  const side = drawn.some((machine) => machine.running!.ring) ? drawn : [one]
   const addresses = side.map(({ host }) => host.address)
   for (const to of Array.from({ length: hosts.all.length + SPARE_HOSTS }, (_, index) => hostAddress(index + 1)))
     if (!addresses.includes(to)) for (const from of addresses) hosts.network.cut(from, to, 'both')

@@ -78,8 +78,12 @@ export class Traffic {
     const { ledger, case: each } = this.#scene
     const readId = this.#readCount++
     await this.#call(caller, `read ${readId} of all`, async (ring, title) => {
-      // Without `handover`, nothing tells a caller about an instance whose entry has not reached it yet.
-      const unknown = each.hasHandover ? [] : this.#deployment.instances.filter(({ id }) => !ring.view().instance(id))
+      // Without `handover`, nothing tells a caller about an instance that has only just become ACTIVE.
+      const isUnknown = ({ id, running }: Machine): boolean => {
+        const state = ring.view().instance(id)?.state
+        return state === undefined || (state === 'JOINING' && running?.ring !== undefined)
+      }
+      const unknown = each.hasHandover ? [] : this.#deployment.instances.filter(isUnknown)
       const due = ledger.due().filter(({ key, id }) => !unknown.some(({ volume }) => volume.has(key, id)))
       const view = ring.instances().map(({ id, state }) => (state === 'ACTIVE' ? id : `${id}:${state}`))
       const responses = await ring.rpc(get).all({ readId }, options)

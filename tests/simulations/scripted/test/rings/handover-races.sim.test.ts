@@ -2,7 +2,7 @@
 // reaches. Method: whole nodes on virtual time. A cut link or a gate in a hook holds one step back. A replica that has
 // missed the writes is one whose data is cleared.
 import { defineRequest } from '@hearsay/node'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { upTo } from '../../../../kit/simulation/cluster.ts'
 import {
   get,
@@ -158,7 +158,9 @@ it('a leave does not end without two replicas of one key, which could then never
   const [a, b, c, d, e] = stores
   for (const store of [b, c]) cluster.isolate(store, [cluster.gateway, a, d, e])
   await cluster.wait(20_000)
+  const copies = [d, e].map(({ data }) => vi.spyOn(data, 'set'))
   expect(await cluster.finish(a.ring.leave().catch((error: unknown) => error))).toMatchObject({ code: 'MOVE_BLOCKED' })
+  expect(copies.flatMap(({ mock }) => mock.calls).length, 'items copied in vain').toBe(0)
   cluster.network.heal()
   await cluster.wait(40_000)
   await cluster.finish(a.ring.leave())
