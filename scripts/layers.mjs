@@ -70,7 +70,7 @@ const layers = {
  */
 const folders = {
   'packages/membership': [
-    'contract',
+    'types',
     'table',
     'dissemination',
     'status',
@@ -78,12 +78,15 @@ const folders = {
     'detection',
     'joining',
     'machine',
+    'dns',
+    'options',
     'io',
     'seeds',
-    'node',
+    'api',
   ],
   'packages/ring': [
     'instances',
+    'mimir',
     'lookup',
     'tokens',
     'options',
@@ -92,7 +95,7 @@ const folders = {
     'moves',
     'lifecycler',
     'partitions',
-    'node',
+    'api',
   ],
   // The replica applies the rules for running beside Mimir, which in turn use the replica and gossip.
   'packages/kv': [
@@ -112,8 +115,20 @@ const folders = {
     'published',
     'member',
   ],
-  'packages/messaging': ['wire', 'telemetry', 'sessions', 'calls', 'clocks', 'topics', 'presence', 'streams', 'node'],
-  'packages/sharding': ['copies', 'databases', 'placement', 'storage', 'calls', 'keys', 'handover', 'node'],
+  'packages/messaging': [
+    'wire',
+    'telemetry',
+    'sessions',
+    'calls',
+    'clocks',
+    'topics',
+    'presence',
+    'streams',
+    'gaps',
+    'announcements',
+    'api',
+  ],
+  'packages/sharding': ['copies', 'databases', 'placement', 'storage', 'calls', 'keys', 'handover', 'api'],
 }
 const isEntryPoint = (file) => /\/src\/(index|internal|contract|laws|wrappers)\.ts$/.test(file)
 
@@ -125,7 +140,7 @@ const touchesProcess = (file) =>
   file === 'packages/lease/src/stores/kubernetes-api.ts' ||
   file === 'packages/runtime/src/files.ts' ||
   /\/system\.ts$/.test(file) ||
-  /^packages\/transport\/src\/node\//.test(file) ||
+  /^packages\/transport\/src\/sockets\//.test(file) ||
   file.startsWith('apps/demo/')
 const ambient = /\b(Date\.now|new Date\(\)|performance\.now|Math\.random|setTimeout|setInterval|setImmediate)\b/
 /** Functions of node:net that only read addresses. */

@@ -3,9 +3,9 @@
 // the old address.
 import type { PacketMessage, Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
-import type { Effect } from '../src/contract/inputs-effects.ts'
 import { MAX_URGENT_PROBES } from '../src/detection/probe-schedule.ts'
 import { MAX_ADDRESS_CHANGES } from '../src/status/takeover/address-changes.ts'
+import type { Effect } from '../src/types/inputs-effects.ts'
 import {
   aliveOf,
   Bench,

@@ -1,7 +1,6 @@
 // Tests which messages and states the relays forward. tests/programs/interop runs them against real Alertmanagers.
 import { setImmediate as settle } from 'node:timers/promises'
 import { expect, it, vi } from 'vitest'
-import { delegateHost } from '../src/io/delegates.ts'
 import {
   alertmanagerRelay,
   alertmanagerStateRelay,
@@ -9,7 +8,8 @@ import {
   MAX_FORWARDED_PARTS,
   MAX_FORWARDED_STATE_BYTES,
   MAX_FORWARDED_STATES,
-} from '../src/node/alertmanager-relay.ts'
+} from '../src/api/alertmanager-relay.ts'
+import { delegateHost } from '../src/io/delegates.ts'
 
 function relay() {
   const forwarded: Uint8Array[] = []

@@ -4,8 +4,8 @@ import { Part } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { nightlyOnly } from '../../../vitest.runs.ts'
-import type { BroadcastClass, BroadcastEnd } from '../src/contract/broadcast.ts'
 import { BroadcastQueue } from '../src/dissemination/broadcast-queue.ts'
+import type { BroadcastClass, BroadcastEnd } from '../src/types/broadcast.ts'
 
 const limits = { control: 3, local: 2, relayed: 3, user: 4 }
 const classes = ['control', 'local', 'relayed', 'user'] as const

@@ -6,8 +6,6 @@ import { MAX_STREAM_USER_BYTES } from '@hearsay/wire/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import type { Broadcast, BroadcastClass, BroadcastEnd } from '../src/contract/broadcast.ts'
-import { MAX_QUEUED_ITEMS } from '../src/contract/tuning.ts'
 import {
   BroadcastQueue,
   MAX_QUEUED_CONTROL_BYTES,
@@ -15,6 +13,8 @@ import {
   type TransmitLimits,
   transmitLimit,
 } from '../src/dissemination/broadcast-queue.ts'
+import type { Broadcast, BroadcastClass, BroadcastEnd } from '../src/types/broadcast.ts'
+import { MAX_QUEUED_ITEMS } from '../src/types/tuning.ts'
 
 const always = (limit: number): TransmitLimits => ({ control: limit, local: limit, relayed: limit, user: limit })
 /** Creates a payload whose encoded part has `sizeBytes` bytes, including the type byte. */

@@ -2,8 +2,6 @@
 
 import { memoryNetwork } from '@hearsay/transport'
 import { describe, expect, it, vi } from 'vitest'
-import type { Effect } from '../src/contract/inputs-effects.ts'
-import { MAX_RELAYS } from '../src/contract/tuning.ts'
 import { MAX_SWEEP_TARGETS } from '../src/detection/probe-sweep.ts'
 import { CarriedPackets, MAX_PROVEN_ADDRESSES } from '../src/io/carried-packets.ts'
 import { MAX_COUNTED_PEERS, PeerTally } from '../src/io/metrics.ts'
@@ -13,6 +11,8 @@ import { MAX_ADDRESS_CHANGES } from '../src/status/takeover/address-changes.ts'
 import { MAX_NAME_CLAIMS } from '../src/status/takeover/takeovers.ts'
 import { MAX_HELD_MERGES } from '../src/sync/held-merges.ts'
 import { PeerColumns } from '../src/table/member-table.ts'
+import type { Effect } from '../src/types/inputs-effects.ts'
+import { MAX_RELAYS } from '../src/types/tuning.ts'
 import {
   accusation,
   aliveOf,

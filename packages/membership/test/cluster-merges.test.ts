@@ -1,7 +1,7 @@
 // A merge of two clusters is logged, but neither startup nor a healed partition is. Runs complete members on virtual
 // time.
 import { expect, it } from 'vitest'
-import type { Memberlist } from '../src/node/memberlist.ts'
+import type { Memberlist } from '../src/api/memberlist.ts'
 import { brisk, World } from './virtual-world.ts'
 
 function worldWithLog() {

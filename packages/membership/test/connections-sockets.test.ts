@@ -5,9 +5,9 @@ import { type TcpOptions, type Transport, tcpTransport, udpTcpTransport } from '
 import { Keyring } from '@hearsay/wire'
 import { afterEach, describe, expect, it } from 'vitest'
 import { authority } from '../../transport/test/certificates.ts'
+import { Memberlist } from '../src/api/memberlist.ts'
 import type { MemberConnection } from '../src/io/connections.ts'
-import type { MemberlistOptions } from '../src/io/options.ts'
-import { Memberlist } from '../src/node/memberlist.ts'
+import type { MemberlistOptions } from '../src/options/options.ts'
 
 const bind = { bindAddress: '127.0.0.1', bindPort: 0 }
 const hello = Uint8Array.of(1, 2, 3)

@@ -4,9 +4,9 @@ import type { MemoryNetwork, Transport, TransportStream } from '@hearsay/transpo
 import { encodePacket, encodeStreamMessage, Part, type Ping, parseAddress, StreamReader } from '@hearsay/wire'
 import { defaultVersions } from '@hearsay/wire/internal'
 import { afterEach, describe, expect, it } from 'vitest'
-import { faithful } from '../src/contract/policy.ts'
+import type { Memberlist } from '../src/api/memberlist.ts'
 import { MAX_UNREAD_CONNECTION_BYTES, type MemberConnection } from '../src/io/connections.ts'
-import type { Memberlist } from '../src/node/memberlist.ts'
+import { faithful } from '../src/types/policy.ts'
 import { brisk, World } from './virtual-world.ts'
 
 const text = (words: string): Uint8Array => new TextEncoder().encode(words)

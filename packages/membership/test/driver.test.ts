@@ -3,10 +3,11 @@
 // detection tests.
 import { defaultVersions } from '@hearsay/wire/internal'
 import { describe, expect, it, vi } from 'vitest'
-import type { MemberEvent } from '../src/contract/members.ts'
-import { MembershipDriver, PACKETS_PER_TURN, WAITING_PACKETS_LIMIT } from '../src/io/driver.ts'
-import { nodeSystem } from '../src/io/system.ts'
+import { MembershipDriver, PACKETS_PER_TURN } from '../src/io/driver.ts'
+import { nodeSystem } from '../src/options/system.ts'
 import type { DeadlineReason } from '../src/table/deadlines.ts'
+import type { MemberEvent } from '../src/types/members.ts'
+import { WAITING_PACKETS_LIMIT } from '../src/types/tuning.ts'
 import { aliveOf, makeMachine, probing } from './harness.ts'
 import { Host, health, packet, ScriptedEffects, scripted } from './host.ts'
 

@@ -1,7 +1,7 @@
 // An automatic join must not connect separate groups of dskit servers, which would mix their ring entries.
 import type { NodeState } from '@hearsay/wire'
 import { describe, expect, it, vi } from 'vitest'
-import type { MemberStatus } from '../src/contract/members.ts'
+import type { MemberStatus } from '../src/types/members.ts'
 import { Bench, endpoint, entryOf, HEARSAY, ip, quiet, stateOf, streams } from './harness.ts'
 import { World } from './virtual-world.ts'
 

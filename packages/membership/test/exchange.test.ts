@@ -1,6 +1,6 @@
 // There is at most one requested push/pull with a member at a time.
 import { describe, expect, it } from 'vitest'
-import type { Effect } from '../src/contract/inputs-effects.ts'
+import type { Effect } from '../src/types/inputs-effects.ts'
 import { Bench, endpoint, quiet } from './harness.ts'
 
 const opened = (effects: readonly Effect[]) => effects.filter((effect) => effect.kind === 'open-stream')

@@ -2,9 +2,9 @@
 // Random failures, rejoins and removals are compared with a Map keyed by name.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import type { PeerIndex } from '../src/contract/members.ts'
 import { FailedContacts } from '../src/joining/failed-contacts.ts'
 import { PeerColumns } from '../src/table/member-table.ts'
+import type { PeerIndex } from '../src/types/members.ts'
 import { endpoint, recordOf } from './harness.ts'
 
 const record = (host: number) => ({ ...recordOf(host), status: 'dead' as const })

@@ -2,10 +2,10 @@
 // switches off. `tests/programs/interop` compares it step by step with a real Go member.
 import type { IndirectPing, NodeState, PacketMessage, Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
-import type { Effect } from '../src/contract/inputs-effects.ts'
-import type { MemberStatus } from '../src/contract/members.ts'
-import { faithful } from '../src/contract/policy.ts'
-import { lan } from '../src/contract/tuning.ts'
+import type { Effect } from '../src/types/inputs-effects.ts'
+import type { MemberStatus } from '../src/types/members.ts'
+import { faithful } from '../src/types/policy.ts'
+import { lan } from '../src/types/tuning.ts'
 import {
   aliveOf,
   Bench,

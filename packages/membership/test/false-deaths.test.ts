@@ -1,7 +1,7 @@
 // A member whose own network has failed must not cause the death of members that can reach each other.
 import type { PacketMessage } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
-import type { Effect } from '../src/contract/inputs-effects.ts'
+import type { Effect } from '../src/types/inputs-effects.ts'
 import { aliveOf, Bench, type BenchOptions, endpoint, packets, pingFor, probing, streams } from './harness.ts'
 
 const MIN_TIMEOUT_MS = 4000

@@ -4,9 +4,9 @@ import { runInNewContext } from 'node:vm'
 import type { Transport } from '@hearsay/transport'
 import { encodePacket, type PacketMessage, Part } from '@hearsay/wire'
 import { runs } from '../../../vitest.runs.ts'
-import type { MemberEvent } from '../src/contract/members.ts'
-import { MAX_MEMBERS } from '../src/contract/tuning.ts'
-import type { Memberlist } from '../src/node/memberlist.ts'
+import type { Memberlist } from '../src/api/memberlist.ts'
+import type { MemberEvent } from '../src/types/members.ts'
+import { MAX_MEMBERS } from '../src/types/tuning.ts'
 import { World } from './virtual-world.ts'
 
 /** Number of forged members, which exceeds the table's capacity. */

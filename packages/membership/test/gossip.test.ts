@@ -1,9 +1,9 @@
 // A change after an idle period is gossiped immediately, without increasing the number of rounds. Rounds are counted on
 // virtual time.
 import { describe, expect, it } from 'vitest'
-import { lan } from '../src/contract/tuning.ts'
 import { MAX_BURST_BYTES } from '../src/dissemination/outbox.ts'
 import { PROMPT_GOSSIP_MS } from '../src/sync/gossip.ts'
+import { lan } from '../src/types/tuning.ts'
 import { aliveOf, Bench, type BenchOptions, endpoint, packets, probing, quiet } from './harness.ts'
 
 const peer = endpoint(99)

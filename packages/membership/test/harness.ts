@@ -15,11 +15,11 @@ import {
 } from '@hearsay/wire'
 import { defaultVersions } from '@hearsay/wire/internal'
 import { varied } from '../../../tests/kit/simulation/seeds.ts'
-import type { Effect, Input, Outcome } from '../src/contract/inputs-effects.ts'
-import type { MemberEvent, MemberStatus, PeerRecord } from '../src/contract/members.ts'
-import { lan, type Tuning } from '../src/contract/tuning.ts'
 import { Machine } from '../src/machine/machine.ts'
 import type { MachineOptions } from '../src/status/context.ts'
+import type { Effect, Input, Outcome } from '../src/types/inputs-effects.ts'
+import type { MemberEvent, MemberStatus, PeerRecord } from '../src/types/members.ts'
+import { lan, type Tuning } from '../src/types/tuning.ts'
 
 export type EffectOf<Kind extends Effect['kind']> = Extract<Effect, { readonly kind: Kind }>
 

@@ -2,8 +2,8 @@
 // decided too late.
 import type { NodeState } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
-import type { Effect } from '../src/contract/inputs-effects.ts'
 import { MAX_HELD_MERGES } from '../src/sync/held-merges.ts'
+import type { Effect } from '../src/types/inputs-effects.ts'
 import {
   aliveOf,
   Bench,

@@ -1,9 +1,9 @@
 /** A host whose clock, event loop and socket buffer are plain variables, and a machine that follows a script. */
 import type { System } from '@hearsay/runtime'
 import type { PacketMessage } from '@hearsay/wire'
-import type { Effect, Input } from '../src/contract/inputs-effects.ts'
 import { type DrivenMachine, type DriverWatcher, MembershipDriver, type MembershipHost } from '../src/io/driver.ts'
 import type { Deadline, DeadlineReason } from '../src/table/deadlines.ts'
+import type { Effect, Input } from '../src/types/inputs-effects.ts'
 
 /** A fake process with a clock, an event loop, and a socket buffer of unread input. */
 export class Host implements Pick<System, 'now' | 'arm' | 'afterIo'> {

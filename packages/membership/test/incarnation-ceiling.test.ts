@@ -2,7 +2,7 @@
 import { LOG_PERIOD_MS } from '@hearsay/runtime/internal'
 import { encodePacket, encodeStreamMessage, type PacketMessage, Part } from '@hearsay/wire'
 import { expect, it } from 'vitest'
-import { ACCUSATION_CEILING } from '../src/contract/tuning.ts'
+import { ACCUSATION_CEILING } from '../src/types/tuning.ts'
 import { World } from './virtual-world.ts'
 
 const HIGHEST = 2 ** 32 - 1

@@ -3,8 +3,8 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import type { MemberStatus } from '../src/contract/members.ts'
 import { judge, type Verdict } from '../src/status/status-changes.ts'
+import type { MemberStatus } from '../src/types/members.ts'
 import { aliveOf, Bench, endpoint, events } from './harness.ts'
 
 const statuses: readonly MemberStatus[] = ['alive', 'suspect', 'dead', 'left']

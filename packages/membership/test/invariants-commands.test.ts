@@ -4,8 +4,8 @@ import { OptionProblems } from '@hearsay/runtime/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
-import type { Effect, Outcome } from '../src/contract/inputs-effects.ts'
-import { checkTuning, lan } from '../src/contract/tuning.ts'
+import type { Effect, Outcome } from '../src/types/inputs-effects.ts'
+import { checkTuning, lan } from '../src/types/tuning.ts'
 import {
   aliveOf,
   Bench,

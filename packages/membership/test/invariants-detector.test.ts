@@ -2,8 +2,8 @@
 import type { PacketMessage, Ping } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import type { Effect } from '../src/contract/inputs-effects.ts'
-import { lan } from '../src/contract/tuning.ts'
+import type { Effect } from '../src/types/inputs-effects.ts'
+import { lan } from '../src/types/tuning.ts'
 import { aliveOf, Bench, type BenchOptions, endpoint, ip, packets, probing, reasons, streams } from './harness.ts'
 
 const peer = endpoint(99)

@@ -6,10 +6,10 @@ import { MAX_COMPOUND_PARTS, MAX_PART_BYTES } from '@hearsay/wire/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import type { BroadcastClass, BroadcastEnd } from '../src/contract/broadcast.ts'
-import type { Effect } from '../src/contract/inputs-effects.ts'
-import { lan } from '../src/contract/tuning.ts'
 import { BroadcastQueue, type TransmitLimits } from '../src/dissemination/broadcast-queue.ts'
+import type { BroadcastClass, BroadcastEnd } from '../src/types/broadcast.ts'
+import type { Effect } from '../src/types/inputs-effects.ts'
+import { lan } from '../src/types/tuning.ts'
 import { aliveOf, Bench, endpoint, ip, packets, streams, versionsOf } from './harness.ts'
 
 const peer = endpoint(99)

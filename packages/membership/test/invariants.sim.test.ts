@@ -6,7 +6,7 @@ import { defaultVersions } from '@hearsay/wire/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import type { Effect, Input } from '../src/contract/inputs-effects.ts'
+import type { Effect, Input } from '../src/types/inputs-effects.ts'
 import { aliveOf, Bench, events, reasons, settled, stateOf } from './harness.ts'
 import {
   always,

@@ -2,7 +2,7 @@
 // contacts.
 import type { PushPull } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
-import { lan } from '../src/contract/tuning.ts'
+import { lan } from '../src/types/tuning.ts'
 import { aliveOf, Bench, type BenchOptions, Cluster, endpoint, settled, stateOf, streams } from './harness.ts'
 
 const userState = new Uint8Array(8)

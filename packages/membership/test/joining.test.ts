@@ -1,9 +1,9 @@
 // A join with many addresses contacts each once, with limited concurrency, and resolves names again between batches.
 // The hosts are stubs that count calls.
 import { describe, expect, it } from 'vitest'
-import { JOIN_CONCURRENCY, MAX_JOIN_BATCH } from '../src/contract/tuning.ts'
 import { MemberlistError } from '../src/errors.ts'
 import { joinSeeds } from '../src/seeds/join-seeds.ts'
+import { JOIN_CONCURRENCY, MAX_JOIN_BATCH } from '../src/types/tuning.ts'
 import { World } from './virtual-world.ts'
 
 const pods = (count: number, from = 0) => Array.from({ length: count }, (_, index) => `10.0.0.${from + index}`)

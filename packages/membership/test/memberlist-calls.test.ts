@@ -1,8 +1,8 @@
 // Every API call resolves or rejects, and an ignored promise never crashes the process. Runs complete members on
 // virtual time. The test runner fails on any unhandled rejection.
 import { afterEach, describe, expect, it } from 'vitest'
-import { MAX_QUEUED_ITEMS } from '../src/contract/tuning.ts'
-import type { Memberlist } from '../src/node/memberlist.ts'
+import type { Memberlist } from '../src/api/memberlist.ts'
+import { MAX_QUEUED_ITEMS } from '../src/types/tuning.ts'
 import { World } from './virtual-world.ts'
 
 const code = (error: unknown) => (error as { code: unknown }).code

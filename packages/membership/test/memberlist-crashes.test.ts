@@ -1,7 +1,7 @@
 // Members that crash together and restart at new addresses, as containers do, are recognized there within a few probes.
 // Runs complete members on virtual time, with a tenth of memberlist's intervals.
 import { expect, it } from 'vitest'
-import type { Memberlist } from '../src/node/memberlist.ts'
+import type { Memberlist } from '../src/api/memberlist.ts'
 import { brisk, World } from './virtual-world.ts'
 
 it.each([

@@ -1,7 +1,7 @@
 // `leave`, `rejoin` and `updateMeta` report how far their announcement spread, in any cluster state. Runs complete
 // members on virtual time, with peers that are running, stopped or partitioned.
 import { describe, expect, it } from 'vitest'
-import type { Memberlist } from '../src/node/memberlist.ts'
+import type { Memberlist } from '../src/api/memberlist.ts'
 import { brisk, World } from './virtual-world.ts'
 
 const text = (words: string): Uint8Array => new TextEncoder().encode(words)

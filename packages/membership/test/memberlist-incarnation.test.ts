@@ -1,11 +1,11 @@
 // A member never starts below an incarnation that it has used before, regardless of the clock and the store. Runs
 // members on virtual time with an in-memory store that can be slow, failing or corrupt.
 import { describe, expect, it } from 'vitest'
-import { clockIncarnation } from '../src/contract/clock-incarnation.ts'
-import type { IncarnationStore } from '../src/contract/incarnation-store.ts'
-import { MAX_INCARNATION } from '../src/contract/tuning.ts'
+import type { Memberlist } from '../src/api/memberlist.ts'
 import { INCARNATIONS_AHEAD, SAVE_INTERVAL_MS } from '../src/io/incarnation.ts'
-import type { Memberlist } from '../src/node/memberlist.ts'
+import { clockIncarnation } from '../src/types/clock-incarnation.ts'
+import type { IncarnationStore } from '../src/types/incarnation-store.ts'
+import { MAX_INCARNATION } from '../src/types/tuning.ts'
 import { World } from './virtual-world.ts'
 
 const code = (error: unknown) => (error as { code: unknown }).code

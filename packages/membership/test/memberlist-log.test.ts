@@ -2,7 +2,7 @@
 import type { Logger } from '@hearsay/runtime'
 import { expect, it } from 'vitest'
 
-import type { Memberlist } from '../src/node/memberlist.ts'
+import type { Memberlist } from '../src/api/memberlist.ts'
 import { World } from './virtual-world.ts'
 
 /** Starts members with these names that share one log, which omits debug messages. */

@@ -2,11 +2,11 @@
 // every option, which are tried one at a time and then all in one call.
 import { Keyring } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
-import { faithful, improved } from '../src/contract/policy.ts'
-import { lan, local, mimir, type Tuning, wan } from '../src/contract/tuning.ts'
-import { checkOptions, MemberlistConfigError, type MemberlistOptions } from '../src/io/options.ts'
-import { nodeSystem } from '../src/io/system.ts'
-import { Memberlist } from '../src/node/memberlist.ts'
+import { Memberlist } from '../src/api/memberlist.ts'
+import { checkOptions, MemberlistConfigError, type MemberlistOptions } from '../src/options/options.ts'
+import { nodeSystem } from '../src/options/system.ts'
+import { faithful, improved } from '../src/types/policy.ts'
+import { lan, local, mimir, type Tuning, wan } from '../src/types/tuning.ts'
 
 const NOT_NUMBERS = [Number.NaN, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, '5', null, {}, true]
 const NOT_COUNTS = [...NOT_NUMBERS, 1.5]

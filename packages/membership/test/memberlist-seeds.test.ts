@@ -1,9 +1,9 @@
 // A member finds its cluster again through its seeds, whether or not it is alone, even if their names now resolve to
 // other addresses. Runs on virtual time with a resolver that counts lookups.
 import { describe, expect, it, vi } from 'vitest'
-import { lan, MAX_REMEMBERED_SEEDS, MAX_SEED_ADDRESSES } from '../src/contract/tuning.ts'
-import type { MemberlistOptions } from '../src/io/options.ts'
-import type { Memberlist } from '../src/node/memberlist.ts'
+import type { Memberlist } from '../src/api/memberlist.ts'
+import type { MemberlistOptions } from '../src/options/options.ts'
+import { lan, MAX_REMEMBERED_SEEDS, MAX_SEED_ADDRESSES } from '../src/types/tuning.ts'
 import { brisk, World } from './virtual-world.ts'
 
 const tuning = { ...brisk, rejoin: { intervalMs: 1000, forgetAfterMs: 2000 } }

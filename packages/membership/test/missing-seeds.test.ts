@@ -1,8 +1,8 @@
 // Seeds that are not live members are retried for the life of the process: frequently at first, then less often.
 import { describe, expect, it } from 'vitest'
-import { clockIncarnation } from '../src/contract/clock-incarnation.ts'
-import type { Tuning } from '../src/contract/tuning.ts'
 import { SOON_FOR_MS, SOON_MS } from '../src/joining/retry-pause.ts'
+import { clockIncarnation } from '../src/types/clock-incarnation.ts'
+import type { Tuning } from '../src/types/tuning.ts'
 import { aliveOf, endpoint, quiet, seeded, stateOf, streams } from './harness.ts'
 import { SeedBench } from './seed-bench.ts'
 

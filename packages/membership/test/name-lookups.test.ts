@@ -10,9 +10,9 @@ import { promisify } from 'node:util'
 import { nodeClock } from '@hearsay/runtime/internal'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { type Reply, startNameServer, type Zone } from '../../../tests/kit/servers/name-server.ts'
-import { addressesInHosts, fullNames, hostsFile, nameServersIn, queryTimeoutMs } from '../src/io/names/files.ts'
-import { dnsError, findRecords } from '../src/io/names/search.ts'
-import { nameResolver } from '../src/io/names/system.ts'
+import { addressesInHosts, fullNames, hostsFile, nameServersIn, queryTimeoutMs } from '../src/dns/files.ts'
+import { dnsError, findRecords } from '../src/dns/search.ts'
+import { nameResolver } from '../src/dns/system.ts'
 import { resolveSeed, SharedLookups } from '../src/seeds/resolve-seed.ts'
 
 /** Starts a name server for each zone, and returns a resolver that uses them in order. */
@@ -101,7 +101,7 @@ it.skipIf(process.platform === 'win32')('reports EMFILE without free descriptors
   ])
   const program = `
     import { closeSync, openSync } from 'node:fs'
-    import { nameResolver } from '${new URL('../src/io/names/system.ts', import.meta.url)}'
+    import { nameResolver } from '${new URL('../src/dns/system.ts', import.meta.url)}'
     const resolver = nameResolver(${JSON.stringify(sources)})
     const [held, results] = [[], []]
     try { for (;;) held.push(openSync('/dev/null')) } catch {}

@@ -2,8 +2,8 @@
 import { OptionProblems } from '@hearsay/runtime/internal'
 import { checkEncryptionKeys, encryptionOf, MAX_KEYS } from '@hearsay/wire/internal'
 import { expect, it } from 'vitest'
-import { checkTags } from '../src/io/member-tags.ts'
-import { checkZone, zonePlace } from '../src/node/zone-options.ts'
+import { checkZone, zonePlace } from '../src/api/zone-options.ts'
+import { checkTags } from '../src/options/member-tags.ts'
 
 const key = new Uint8Array(16)
 const large = { text: 'x'.repeat(490) }

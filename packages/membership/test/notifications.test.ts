@@ -3,9 +3,9 @@
 // events than any queue holds.
 import { encodeStreamMessage } from '@hearsay/wire'
 import { afterEach, describe, expect, it } from 'vitest'
-import { MAX_WAITING_NOTICE_BYTES, MAX_WAITING_NOTICES } from '../src/contract/tuning.ts'
+import type { Memberlist } from '../src/api/memberlist.ts'
 import { Notifications } from '../src/io/notifications.ts'
-import type { Memberlist } from '../src/node/memberlist.ts'
+import { MAX_WAITING_NOTICE_BYTES, MAX_WAITING_NOTICES } from '../src/types/tuning.ts'
 import { World } from './virtual-world.ts'
 
 const text = (words: string): Uint8Array => new TextEncoder().encode(words)

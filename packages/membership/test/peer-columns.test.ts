@@ -3,10 +3,10 @@ import { formatAddress, type Versions } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { mixed } from '../src/contract/integer-hash.ts'
-import { indices, type MemberStatus, NO_PEER, type PeerRecord } from '../src/contract/members.ts'
 import { hashEndpoint } from '../src/table/endpoint-index.ts'
 import { PeerColumns } from '../src/table/member-table.ts'
+import { mixed } from '../src/types/integer-hash.ts'
+import { indices, type MemberStatus, NO_PEER, type PeerRecord } from '../src/types/members.ts'
 import { ip, versionsOf } from './harness.ts'
 
 type Model = { -readonly [Field in keyof PeerRecord]: PeerRecord[Field] } & { index: number; rttMs: number | undefined }

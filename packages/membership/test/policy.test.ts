@@ -3,10 +3,10 @@
 // `suspect-probes`.
 import type { IndirectPing, PacketMessage, Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
-import type { Effect } from '../src/contract/inputs-effects.ts'
-import { faithful, improved, type Policy } from '../src/contract/policy.ts'
-import { lan, type Tuning } from '../src/contract/tuning.ts'
 import { MAX_DIRECT_LEAVE_MESSAGES } from '../src/status/takeover/address-changes.ts'
+import type { Effect } from '../src/types/inputs-effects.ts'
+import { faithful, improved, type Policy } from '../src/types/policy.ts'
+import { lan, type Tuning } from '../src/types/tuning.ts'
 import {
   aliveOf,
   Bench,

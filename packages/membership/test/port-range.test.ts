@@ -2,9 +2,9 @@
 // transports that report a port range.
 import type { PortRange } from '@hearsay/transport'
 import { expect, it } from 'vitest'
-import { lan } from '../src/contract/tuning.ts'
-import type { Memberlist } from '../src/node/memberlist.ts'
+import type { Memberlist } from '../src/api/memberlist.ts'
 import { MAX_PENDING_RANGE_CONTACTS, PortRangeJoiner } from '../src/seeds/port-range.ts'
+import { lan } from '../src/types/tuning.ts'
 import { World } from './virtual-world.ts'
 
 const portRange: PortRange = { first: 8000, last: 8015 }

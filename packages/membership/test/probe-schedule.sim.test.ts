@@ -1,9 +1,9 @@
 // Members that agree on the time and the live members probe each member once per interval. If they disagree, no member
 // goes unprobed for long. The tests compute the schedules of many members, interval by interval.
 import { describe, expect, it } from 'vitest'
-import { MAX_WHOLE_ROUND } from '../src/contract/tuning.ts'
 import { ProbeSchedule } from '../src/detection/probe-schedule.ts'
 import { PeerColumns } from '../src/table/member-table.ts'
+import { MAX_WHOLE_ROUND } from '../src/types/tuning.ts'
 import { recordOf, seeded } from './harness.ts'
 
 const T = 1000

@@ -2,8 +2,8 @@
 // like memberlist. Pings are counted on virtual time, and all are acknowledged.
 import type { Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
-import type { Effect } from '../src/contract/inputs-effects.ts'
-import { lan } from '../src/contract/tuning.ts'
+import type { Effect } from '../src/types/inputs-effects.ts'
+import { lan } from '../src/types/tuning.ts'
 import { aliveOf, Bench, type BenchOptions, endpoint, packets, probing, quiet, seeded, streams } from './harness.ts'
 
 const peer = endpoint(99)

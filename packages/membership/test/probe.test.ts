@@ -2,10 +2,10 @@
 // the acks.
 import type { IndirectPing, Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
-import type { Effect } from '../src/contract/inputs-effects.ts'
-import type { MemberEvent } from '../src/contract/members.ts'
-import { faithful } from '../src/contract/policy.ts'
-import { lan, mimir } from '../src/contract/tuning.ts'
+import type { Effect } from '../src/types/inputs-effects.ts'
+import type { MemberEvent } from '../src/types/members.ts'
+import { faithful } from '../src/types/policy.ts'
+import { lan, mimir } from '../src/types/tuning.ts'
 import {
   aliveOf,
   Bench,

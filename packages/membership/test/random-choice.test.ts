@@ -1,9 +1,9 @@
 // Random choices are uniform. Frequencies are counted over many samples, with a tolerance of six standard deviations.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import type { PeerTable } from '../src/contract/members.ts'
 import { RandomOrder } from '../src/detection/probe-schedule.ts'
 import { pickPeers } from '../src/dissemination/peer-selection.ts'
+import type { PeerTable } from '../src/types/members.ts'
 import { seeded } from './harness.ts'
 
 const near = (count: number, draws: number, probability: number): boolean =>

@@ -2,8 +2,8 @@
 // with the inputs of each scenario, and complete members with an unreachable advertised address.
 import type { Logger } from '@hearsay/runtime'
 import { describe, expect, it } from 'vitest'
-import { lan } from '../src/contract/tuning.ts'
 import { UNREACHED_INTERVALS } from '../src/status/reachability.ts'
+import { lan } from '../src/types/tuning.ts'
 import { aliveOf, Bench, endpoint, quiet, stateOf } from './harness.ts'
 import { World } from './virtual-world.ts'
 

@@ -6,10 +6,10 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { udpTcpTransport } from '@hearsay/transport'
 import { encodePacket, encodeStreamMessage, Part } from '@hearsay/wire'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { Memberlist } from '../src/api/memberlist.ts'
 import { LargePackets, type ReadPacket } from '../src/io/large-packets.ts'
 import { READING_TURN_MS, ReadingTurns } from '../src/io/reading-turns.ts'
-import { nodeSystem } from '../src/io/system.ts'
-import { Memberlist } from '../src/node/memberlist.ts'
+import { nodeSystem } from '../src/options/system.ts'
 import { Host } from './host.ts'
 
 describe('packets with a large decompressed size', () => {

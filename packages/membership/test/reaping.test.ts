@@ -2,11 +2,11 @@
 // time.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import type { MemberStatus } from '../src/contract/members.ts'
 import type { Context } from '../src/status/context.ts'
 import { Reaper } from '../src/status/reaping.ts'
 import { Deadlines } from '../src/table/deadlines.ts'
 import { PeerColumns } from '../src/table/member-table.ts'
+import type { MemberStatus } from '../src/types/members.ts'
 import { aliveOf, Bench, endpoint, events, ip, quiet, types } from './harness.ts'
 
 const peer = endpoint(99)

@@ -9,9 +9,9 @@ import { defaultVersions } from '@hearsay/wire/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import type { Effect } from '../src/contract/inputs-effects.ts'
-import type { MemberStatus } from '../src/contract/members.ts'
-import { faithful } from '../src/contract/policy.ts'
+import type { Effect } from '../src/types/inputs-effects.ts'
+import type { MemberStatus } from '../src/types/members.ts'
+import { faithful } from '../src/types/policy.ts'
 import { Bench, type BenchOptions, endpoint, ip, reasons, stateOf, streams, versionsOf } from './harness.ts'
 
 /** Encodes and decodes a push/pull, as if it had arrived on a stream. */

@@ -1,8 +1,8 @@
 // Members that lost contact reconnect without excessive attempts, and a member that left can rejoin. The tests supply
 // the push/pull replies, or partition and reconnect state machines.
 import { describe, expect, it } from 'vitest'
-import { faithful } from '../src/contract/policy.ts'
-import { lan, type Tuning } from '../src/contract/tuning.ts'
+import { faithful } from '../src/types/policy.ts'
+import { lan, type Tuning } from '../src/types/tuning.ts'
 import {
   aliveOf,
   Bench,

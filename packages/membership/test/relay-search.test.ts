@@ -4,11 +4,11 @@
 import type { IndirectPing, PacketMessage } from '@hearsay/wire'
 import { defaultVersions } from '@hearsay/wire/internal'
 import { describe, expect, it } from 'vitest'
-import type { Effect } from '../src/contract/inputs-effects.ts'
-import { faithful } from '../src/contract/policy.ts'
-import { lan } from '../src/contract/tuning.ts'
 import { MAX_SEARCHED_RELAYS, RelayRoutes } from '../src/detection/relay-routes.ts'
 import { makeContext } from '../src/status/context.ts'
+import type { Effect } from '../src/types/inputs-effects.ts'
+import { faithful } from '../src/types/policy.ts'
+import { lan } from '../src/types/tuning.ts'
 import {
   Bench,
   type BenchOptions,

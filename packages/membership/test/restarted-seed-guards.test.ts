@@ -2,9 +2,9 @@
 import { startedAtMs } from '@hearsay/runtime/internal'
 import type { NodeState } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
-import type { Effect } from '../src/contract/inputs-effects.ts'
-import { type MemberStatus, StateNumber } from '../src/contract/members.ts'
 import { SOON_FOR_MS, SOON_MS } from '../src/joining/retry-pause.ts'
+import type { Effect } from '../src/types/inputs-effects.ts'
+import { type MemberStatus, StateNumber } from '../src/types/members.ts'
 import { aliveOf, type BenchOptions, endpoint, entryOf, HEARSAY, quiet, range, stateOf, streams } from './harness.ts'
 import { SeedBench } from './seed-bench.ts'
 

@@ -1,6 +1,7 @@
 // A state machine together with the addresses of its seeds, which are retried as a member's `Seeds` would.
-import type { Effect, Input, SeedOutcome } from '../src/contract/inputs-effects.ts'
+
 import { SeedAddresses } from '../src/seeds/seed-addresses.ts'
+import type { Effect, Input, SeedOutcome } from '../src/types/inputs-effects.ts'
 import { Bench, type BenchOptions, seeded } from './harness.ts'
 
 export class SeedBench extends Bench {

@@ -1,6 +1,6 @@
 // Tests parsing and resolving every seed format that memberlist and dskit accept, against a table-based resolver.
 import { describe, expect, it } from 'vitest'
-import type { Resolver } from '../src/io/names/system.ts'
+import type { Resolver } from '../src/dns/system.ts'
 import { parseSeed, resolveSeed } from '../src/seeds/resolve-seed.ts'
 
 const P = 7946

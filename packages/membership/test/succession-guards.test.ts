@@ -1,9 +1,9 @@
 // A successor can end a name at once, so each condition that keeps it from ending a live member has a case here.
 import type { Alive, Dead, NodeState, PacketMessage } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
-import type { Effect } from '../src/contract/inputs-effects.ts'
-import { StateNumber } from '../src/contract/members.ts'
-import { ACCUSATION_CEILING } from '../src/contract/tuning.ts'
+import type { Effect } from '../src/types/inputs-effects.ts'
+import { StateNumber } from '../src/types/members.ts'
+import { ACCUSATION_CEILING } from '../src/types/tuning.ts'
 import {
   accusation,
   aliveOf,

@@ -3,9 +3,9 @@
 import type { Transport } from '@hearsay/transport'
 import type { Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
-import { lan } from '../src/contract/tuning.ts'
-import type { MemberlistOptions } from '../src/io/options.ts'
-import type { Memberlist } from '../src/node/memberlist.ts'
+import type { Memberlist } from '../src/api/memberlist.ts'
+import type { MemberlistOptions } from '../src/options/options.ts'
+import { lan } from '../src/types/tuning.ts'
 import { aliveOf, Bench, contents, endpoint, ip, packets, probing } from './harness.ts'
 import { World } from './virtual-world.ts'
 

@@ -2,7 +2,7 @@
 // acks carry updates.
 import type { Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
-import type { Policy } from '../src/contract/policy.ts'
+import type { Policy } from '../src/types/policy.ts'
 import { aliveOf, Bench, type BenchOptions, Cluster, endpoint, packets, pingFor, quiet, reasons } from './harness.ts'
 
 const peer = endpoint(99)

@@ -2,11 +2,11 @@
 // Lifeguard paper.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import type { MemberStatus } from '../src/contract/members.ts'
-import { faithful, improved, noResearch, type Policy } from '../src/contract/policy.ts'
-import { lan, local, type Tuning, wan } from '../src/contract/tuning.ts'
 import { LocalHealth } from '../src/status/local-health.ts'
 import { Suspicions, suspicionTimeoutMs, suspicionTimes, suspicionTimetable } from '../src/status/suspicion.ts'
+import type { MemberStatus } from '../src/types/members.ts'
+import { faithful, improved, noResearch, type Policy } from '../src/types/policy.ts'
+import { lan, local, type Tuning, wan } from '../src/types/tuning.ts'
 import { aliveOf, Bench, endpoint, events, probing } from './harness.ts'
 
 const tuned = (multiplier: number, maxTimeoutMultiplier: number, intervalMs: number): Tuning => ({

@@ -1,7 +1,7 @@
 // The production random source is uniform in [0, 1) and does not repeat. The tests draw more numbers than one pool
 // holds, with bounds of six standard deviations.
 import { describe, expect, it } from 'vitest'
-import { nodeSystem } from '../src/io/system.ts'
+import { nodeSystem } from '../src/options/system.ts'
 import { secretKeys } from '../src/table/system.ts'
 
 describe('the production random source', () => {

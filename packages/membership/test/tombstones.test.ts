@@ -2,8 +2,8 @@
 // the dead message to refute.
 import { OrderedMap } from '@hearsay/runtime/internal'
 import { describe, expect, it } from 'vitest'
-import type { MemberStatus } from '../src/contract/members.ts'
 import { deadMessageOf, MAX_TOMBSTONES, remember, type Tombstone } from '../src/status/reaping.ts'
+import type { MemberStatus } from '../src/types/members.ts'
 import { aliveOf, Bench, type BenchOptions, endpoint, ip, packets, quiet, reasons, types } from './harness.ts'
 
 const peer = endpoint(99)

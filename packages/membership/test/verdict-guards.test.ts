@@ -1,7 +1,7 @@
 // Go members accept a gossiped death unchecked, so a verdict stays local whenever the local network may be at fault.
 // Each case meets only one of the conditions.
 import { describe, expect, it } from 'vitest'
-import type { MemberStatus } from '../src/contract/members.ts'
+import type { MemberStatus } from '../src/types/members.ts'
 import {
   accusation,
   aliveOf,

@@ -2,8 +2,8 @@
 import type { NodeState, Versions } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { type MemberStatus, StateNumber } from '../src/contract/members.ts'
 import { disagreement as disagreementOf, strictDisagreement } from '../src/sync/version-check.ts'
+import { type MemberStatus, StateNumber } from '../src/types/members.ts'
 
 const fields = [
   'protocolMin',

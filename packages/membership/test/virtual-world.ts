@@ -3,10 +3,10 @@ import { type MemoryNetwork, type MemoryNetworkOptions, memoryNetwork, seededRan
 import { varied } from '../../../tests/kit/simulation/seeds.ts'
 // By path, because a dependency on the simulator would be a cycle.
 import { World as SimulatedWorld } from '../../simulator/src/world.ts'
-import { lan, type Tuning } from '../src/contract/tuning.ts'
-import type { MemberlistOptions } from '../src/io/options.ts'
-import type { NodeSystem } from '../src/io/system.ts'
-import { Memberlist } from '../src/node/memberlist.ts'
+import { Memberlist } from '../src/api/memberlist.ts'
+import type { MemberlistOptions } from '../src/options/options.ts'
+import type { NodeSystem } from '../src/options/system.ts'
+import { lan, type Tuning } from '../src/types/tuning.ts'
 
 /** Tuning with a tenth of memberlist's LAN intervals and timeouts. */
 export const brisk: Tuning = {

@@ -1,7 +1,7 @@
 // Zone-aware gossip, with the same metadata and the same choice of members as in dskit.
 import { describe, expect, it } from 'vitest'
-import { lan } from '../src/contract/tuning.ts'
 import { decodeZoneMeta, encodeZoneMeta, isZone, ZoneRole, ZoneRouting } from '../src/dissemination/zone-routing.ts'
+import { lan } from '../src/types/tuning.ts'
 import { aliveOf, Bench, endpoint, packets, quiet, seeded } from './harness.ts'
 
 const bytes = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex.replaceAll(' ', ''), 'hex'))

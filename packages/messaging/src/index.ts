@@ -1,3 +1,8 @@
+export type { MessagingEvents } from './api/listeners.ts'
+export { Messaging } from './api/messaging.ts'
+export type { BroadcastOptions, GossipOptions, MessagingMethods, SendOptions } from './api/messaging-methods.ts'
+export type { MessagingOptions } from './api/messaging-options.ts'
+export type { Rpc } from './api/rpc.ts'
 export type {
   Abortable,
   BroadcastResult,
@@ -12,11 +17,6 @@ export type {
 } from './calls/call-types.ts'
 export { defineRequest, type HandlerOf, type RequestSchemas } from './calls/define-request.ts'
 export { MessagingError, type MessagingErrorCode } from './errors.ts'
-export type { MessagingEvents } from './node/listeners.ts'
-export { Messaging } from './node/messaging.ts'
-export type { BroadcastOptions, GossipOptions, MessagingMethods, SendOptions } from './node/messaging-methods.ts'
-export type { MessagingOptions } from './node/messaging-options.ts'
-export type { Rpc } from './node/rpc.ts'
 export type {
   Presence,
   PresenceDiff,

@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events'
 import { expect, it, vi } from 'vitest'
-import { Announcements, type AnnouncementsHost } from '../src/node/announcements.ts'
+import { Announcements, type AnnouncementsHost } from '../src/announcements/announcements.ts'
 import { decodeBody, encodeBody } from '../src/wire/bodies.ts'
 
 it('stops waiting for an unknown member on close, and keeps no timer', async () => {

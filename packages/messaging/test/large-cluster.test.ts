@@ -1,11 +1,11 @@
 // The work for one member or connection must not grow with the cluster. The parts run against a stand-in member list.
 import type { Memberlist } from '@hearsay/membership'
 import { afterEach, expect, it, vi } from 'vitest'
+import { AnnouncementRound, MAX_ANNOUNCEMENTS_AT_ONCE } from '../src/announcements/announcement-round.ts'
 import type { MessagingCore } from '../src/calls/core.ts'
 import { ClockMonitor } from '../src/clocks/clock-monitor.ts'
 import { MAX_CLOCK_PEERS, PeerClocks } from '../src/clocks/peer-clocks.ts'
-import { AnnouncementRound, MAX_ANNOUNCEMENTS_AT_ONCE } from '../src/node/announcement-round.ts'
-import { Replacements } from '../src/node/replacements.ts'
+import { Replacements } from '../src/gaps/replacements.ts'
 import { IdTable } from '../src/sessions/id-table.ts'
 
 const names = Array.from({ length: 1000 }, (_, index) => `m${index}`)

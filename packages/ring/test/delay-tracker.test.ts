@@ -3,8 +3,8 @@ import { asUnixMs } from '@hearsay/kv'
 import { DEFAULT_BUCKETS_S, Histogram } from '@hearsay/kv/internal'
 import { describe, expect, it } from 'vitest'
 import { warningLogger } from '../../../tests/kit/simulation/loggers.ts'
-import { beacon, DELAY_TRACKER_KEY, propagationDelayTracker } from '../src/instances/other-dskit-values.ts'
-import { DelayTracker, type DelayTrackerOptions } from '../src/node/delay-tracker.ts'
+import { DelayTracker, type DelayTrackerOptions } from '../src/api/delay-tracker.ts'
+import { beacon, DELAY_TRACKER_KEY, propagationDelayTracker } from '../src/mimir/beacons.ts'
 import { Members } from './members.ts'
 
 function start(options: DelayTrackerOptions) {

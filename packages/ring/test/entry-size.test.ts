@@ -1,11 +1,11 @@
 // A member refuses to write a ring entry that its peers would refuse to decode.
 import { KvStore } from '@hearsay/kv'
 import { describe, expect, it } from 'vitest'
+import { Ring } from '../src/api/ring.ts'
 import { MAX_INSTANCE_TEXT_BYTES } from '../src/instances/entry-size.ts'
 import { InstanceDesc } from '../src/instances/instance-desc.ts'
 import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
-import { Ring } from '../src/node/ring.ts'
 
 const long = 'x'.repeat(600_000)
 

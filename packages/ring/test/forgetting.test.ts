@@ -2,8 +2,8 @@
 // for each condition, on virtual time.
 import { describe, expect, it } from 'vitest'
 import { codeLogger } from '../../../tests/kit/simulation/loggers.ts'
+import { Ring } from '../src/api/ring.ts'
 import { withMark, withOrigin } from '../src/instances/marks.ts'
-import { Ring } from '../src/node/ring.ts'
 import { I, ring } from './rings.ts'
 import { VirtualStore, VirtualSystem } from './virtual-store.ts'
 

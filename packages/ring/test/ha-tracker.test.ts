@@ -3,7 +3,7 @@ import { uncompressSnappy } from '@hearsay/encoding'
 import { asUnixMs } from '@hearsay/kv'
 import { checkLaws } from '@hearsay/kv/laws'
 import { describe, expect, it } from 'vitest'
-import { type ReplicaDesc, replicaDesc } from '../src/instances/other-dskit-values.ts'
+import { type ReplicaDesc, replicaDesc } from '../src/mimir/ha-tracker.ts'
 
 const NOW = asUnixMs(1_700_000_000_000)
 

@@ -2,12 +2,12 @@
 import { KvStore } from '@hearsay/kv'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { countSteps } from '../../../tests/kit/steps.ts'
+import { Ring } from '../src/api/ring.ts'
 import { InstanceDesc } from '../src/instances/instance-desc.ts'
 import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
 import { RingChange } from '../src/lookup/ring-changes.ts'
 import { RingView } from '../src/lookup/ring-view.ts'
-import { Ring } from '../src/node/ring.ts'
 import { nodeSystem } from '../src/system.ts'
 
 const TOKENS = 128

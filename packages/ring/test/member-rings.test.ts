@@ -2,8 +2,8 @@
 // time.
 import { defineRequest } from '@hearsay/messaging'
 import { describe, expect, it, vi } from 'vitest'
+import { MemberRings } from '../src/api/member-rings.ts'
 import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
-import { MemberRings } from '../src/node/member-rings.ts'
 import { listed, Members, savedTokens, working } from './members.ts'
 import { I } from './rings.ts'
 

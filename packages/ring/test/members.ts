@@ -4,9 +4,9 @@ import { Memberlist } from '@hearsay/membership'
 import { Messaging } from '@hearsay/messaging'
 import { codeLogger } from '../../../tests/kit/simulation/loggers.ts'
 import { Simulation } from '../../../tests/kit/simulation/simulation.ts'
+import { MemberRings, type MemberRingsOptions } from '../src/api/member-rings.ts'
+import type { Ring } from '../src/api/ring.ts'
 import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
-import { MemberRings, type MemberRingsOptions } from '../src/node/member-rings.ts'
-import type { Ring } from '../src/node/ring.ts'
 
 export interface MemberSettings extends Pick<MemberRingsOptions, 'tokenStore'> {
   /** The name of the member's host. Default: a host of its own. */

@@ -1,6 +1,6 @@
 // Tests the report of moves that a member sends to observers.
 import { expect, it } from 'vitest'
-import { decodeMoveReport, encodeMoveReport } from '../src/node/move-reports.ts'
+import { decodeMoveReport, encodeMoveReport } from '../src/api/move-reports.ts'
 
 const move = { kind: 'join', instance: 'd\n', member: 'd', progress: { items: 1, bytes: 2 } } as const
 const status = { move, waiting: ['e'], unavailable: [] }

@@ -3,7 +3,8 @@ import type { ValueType } from '@hearsay/kv/contract'
 import { expect, it } from 'vitest'
 import { withOrigin } from '../src/instances/marks.ts'
 import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
-import { beacon, propagationDelayTracker, replicaDesc } from '../src/instances/other-dskit-values.ts'
+import { beacon, propagationDelayTracker } from '../src/mimir/beacons.ts'
+import { replicaDesc } from '../src/mimir/ha-tracker.ts'
 import { partitionRingDesc } from '../src/partitions/merge-and-tombstones.ts'
 import {
   OwnerState,

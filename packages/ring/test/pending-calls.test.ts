@@ -1,9 +1,9 @@
 // Goal: a call that waits on a timer keeps the process running, and releases what it holds when it ends.
 import { getEventListeners } from 'node:events'
 import { describe, expect, it } from 'vitest'
+import { Ring } from '../src/api/ring.ts'
 import { MAX_EDIT_ATTEMPTS } from '../src/lifecycler/lifecycler.ts'
 import { whenInState, whenStable } from '../src/lookup/ring-changes.ts'
-import { Ring } from '../src/node/ring.ts'
 import { partitionRingDesc } from '../src/partitions/merge-and-tombstones.ts'
 import { PartitionOwner } from '../src/partitions/partition-ring.ts'
 import { doForReplicas, doUntilQuorum } from '../src/requests/quorum.ts'

@@ -3,7 +3,7 @@ import { compressSnappy, uncompressSnappy } from '@hearsay/encoding'
 import { asUnixMs } from '@hearsay/kv'
 import { checkLaws } from '@hearsay/kv/laws'
 import { describe, expect, it } from 'vitest'
-import { beacon, propagationDelayTracker as type } from '../src/instances/other-dskit-values.ts'
+import { beacon, propagationDelayTracker as type } from '../src/mimir/beacons.ts'
 
 const NOW = asUnixMs(1_700_000_000_123)
 

@@ -1,9 +1,9 @@
 // Goal: a ring is defined once, and members notice settings that differ. Method: real members on virtual time.
 import { describe, expect, it } from 'vitest'
+import { Ring } from '../src/api/ring.ts'
 import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
 import { packSettings, type RingSettings, unpackSettings } from '../src/instances/stated-settings.ts'
 import { operations } from '../src/lookup/operations.ts'
-import { Ring } from '../src/node/ring.ts'
 import { defineRing } from '../src/options/ring-definition.ts'
 import { doBatch } from '../src/requests/batch.ts'
 import { Members } from './members.ts'

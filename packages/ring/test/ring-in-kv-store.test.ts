@@ -1,9 +1,9 @@
 // Rings in the store of @hearsay/kv: two stores that exchange their values.
 import { KvStore, orSet } from '@hearsay/kv'
 import { describe, expect, it } from 'vitest'
+import { Ring } from '../src/api/ring.ts'
 import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../src/instances/ring-desc.ts'
-import { Ring } from '../src/node/ring.ts'
 import { PartitionRing } from '../src/partitions/partition-ring.ts'
 
 const node = (id: string) => {

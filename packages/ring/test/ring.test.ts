@@ -1,11 +1,11 @@
 // Joining, reading, following and leaving a ring, on virtual time, with two members that share a store.
 import { describe, expect, it } from 'vitest'
+import { Ring } from '../src/api/ring.ts'
 import { InstanceState } from '../src/instances/instance-desc.ts'
 import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
 import type { RingChange } from '../src/lookup/ring-changes.ts'
 import { fnv1a32, RingView } from '../src/lookup/ring-view.ts'
-import { Ring } from '../src/node/ring.ts'
 import type { RingOptions } from '../src/options/ring-options.ts'
 import { I } from './rings.ts'
 import { settle, VirtualStore, VirtualSystem } from './virtual-store.ts'

@@ -1,8 +1,8 @@
 // Goal: in a ring that other programs share, a member takes over and forgets only hearsay's entries. Method: members on
 // virtual time, and a separate store in the role of etcd. A bare `Ring` writes entries as dskit does.
 import { describe, expect, it } from 'vitest'
+import { Ring } from '../src/api/ring.ts'
 import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
-import { Ring } from '../src/node/ring.ts'
 import { listed, type MemberSettings, Members, savedTokens } from './members.ts'
 
 const key = 'collectors/ring'

@@ -1,7 +1,7 @@
 // Goal: tokens whose save has failed are saved later. Method: a ring on virtual time, with a token store that fails on
 // demand.
 import { expect, it } from 'vitest'
-import { Ring } from '../src/node/ring.ts'
+import { Ring } from '../src/api/ring.ts'
 import { VirtualStore, VirtualSystem } from './virtual-store.ts'
 
 async function joinedWithFullDisk() {

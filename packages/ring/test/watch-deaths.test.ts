@@ -2,10 +2,10 @@
 // a minute, so only membership can move keys within a test.
 import { register } from '@hearsay/kv'
 import { describe, expect, it, vi } from 'vitest'
+import { Ring } from '../src/api/ring.ts'
 import { ENDED_MARK, markIn, markOfMember, withMark } from '../src/instances/marks.ts'
 import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
 import { watchDeaths } from '../src/members/watch-deaths.ts'
-import { Ring } from '../src/node/ring.ts'
 import { Members, working } from './members.ts'
 import { I, ring as ringOf } from './rings.ts'
 

@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { encodePacketFrame } from '../src/node/dskit-packets.ts'
-import { type TcpOptions, tcpTransport } from '../src/node/dskit-tcp.ts'
+import { encodePacketFrame } from '../src/sockets/dskit-packets.ts'
+import { type TcpOptions, tcpTransport } from '../src/sockets/dskit-tcp.ts'
 import { Recorder } from './recorder.ts'
 
 /** The floods need an accept queue of 400 connections, which only Linux reports. That of macOS holds 128. */

@@ -2,8 +2,8 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { AcceptBacklog } from '../src/node/accept-backlog.ts'
-import { duplicateHandles, type ListeningHandle } from '../src/node/duplicate-handles.ts'
+import { AcceptBacklog } from '../src/sockets/accept-backlog.ts'
+import { duplicateHandles, type ListeningHandle } from '../src/sockets/duplicate-handles.ts'
 import { socketTimeout } from '../src/system.ts'
 
 describe('accept backlog detection', () => {

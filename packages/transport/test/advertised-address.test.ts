@@ -8,10 +8,10 @@ import {
   hostIpTowards,
   ipProblem,
   toldIpProblem,
-} from '../src/node/advertised-address.ts'
-import { tcpTransport } from '../src/node/dskit-tcp.ts'
-import type { InterfaceTable } from '../src/node/interface-address.ts'
-import { TcpListener } from '../src/node/tcp-listener.ts'
+} from '../src/sockets/advertised-address.ts'
+import { tcpTransport } from '../src/sockets/dskit-tcp.ts'
+import type { InterfaceTable } from '../src/sockets/interface-address.ts'
+import { TcpListener } from '../src/sockets/tcp-listener.ts'
 import { Recorder } from './recorder.ts'
 
 const up = (cidr: string) => ({

@@ -1,8 +1,8 @@
 // Tests the limits on known peers and kept connections, with stand-ins for the sockets.
 import { EventEmitter } from 'node:events'
 import { expect, it } from 'vitest'
-import { MAX_KEPT_CONNECTIONS, SocketTransport } from '../src/node/socket-transport.ts'
-import { DatagramSender } from '../src/node/udp-tcp.ts'
+import { MAX_KEPT_CONNECTIONS, SocketTransport } from '../src/sockets/socket-transport.ts'
+import { DatagramSender } from '../src/sockets/udp-tcp.ts'
 import { Counters } from '../src/transport.ts'
 import { Recorder } from './recorder.ts'
 

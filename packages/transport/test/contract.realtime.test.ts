@@ -2,9 +2,9 @@
 import { describe, it } from 'vitest'
 import { transportContract } from '../src/contract.ts'
 import { memoryNetwork } from '../src/memory-network.ts'
-import type { BindOptions } from '../src/node/bind-options.ts'
-import { tcpTransport } from '../src/node/dskit-tcp.ts'
-import { udpTcpTransport } from '../src/node/udp-tcp.ts'
+import type { BindOptions } from '../src/sockets/bind-options.ts'
+import { tcpTransport } from '../src/sockets/dskit-tcp.ts'
+import { udpTcpTransport } from '../src/sockets/udp-tcp.ts'
 import { loadCases } from './contract-split.ts'
 import { hasIpv6 } from './host-network.ts'
 

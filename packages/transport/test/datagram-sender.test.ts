@@ -1,6 +1,11 @@
 // Tests datagram queueing under kernel backpressure, with a fake socket that can be blocked.
 import { beforeEach, describe, expect, it } from 'vitest'
-import { DatagramSender, type DatagramSocket, datagramSenderLimits, MAX_DATAGRAM_BYTES } from '../src/node/udp-tcp.ts'
+import {
+  DatagramSender,
+  type DatagramSocket,
+  datagramSenderLimits,
+  MAX_DATAGRAM_BYTES,
+} from '../src/sockets/udp-tcp.ts'
 import { Counters } from '../src/transport.ts'
 
 class StubbornSocket implements DatagramSocket {

@@ -1,7 +1,7 @@
 // Tests that dial and listen errors suggest a remedy, by converting system errors and checking the messages.
 import { expect, it } from 'vitest'
 import { dialFailed, listenFailed } from '../src/errors.ts'
-import { dialTlsError, TlsIdentity } from '../src/node/tls.ts'
+import { dialTlsError, TlsIdentity } from '../src/sockets/tls.ts'
 
 it.each([
   ['ECONNREFUSED', 'start that member, or correct the port'],

@@ -1,8 +1,8 @@
 // Tests dskit's framing on loopback sockets, with plain TCP connections as peers.
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { encodePacketFrame } from '../src/node/dskit-packets.ts'
-import { type TcpOptions, tcpTransport } from '../src/node/dskit-tcp.ts'
+import { encodePacketFrame } from '../src/sockets/dskit-packets.ts'
+import { type TcpOptions, tcpTransport } from '../src/sockets/dskit-tcp.ts'
 import type { Transport } from '../src/transport.ts'
 import { v5 } from './recorded-packet.ts'
 import { Recorder, receive, text } from './recorder.ts'

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { tcpTransport } from '../src/node/dskit-tcp.ts'
+import { tcpTransport } from '../src/sockets/dskit-tcp.ts'
 import { Recorder } from './recorder.ts'
 
 it('packet connections that have closed no longer count towards the 2048 that may wait for their peer', async () => {

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { decodePacketFrame, encodePacketFrame, portableMd5 } from '../src/node/dskit-packets.ts'
+import { decodePacketFrame, encodePacketFrame, portableMd5 } from '../src/sockets/dskit-packets.ts'
 import { v5 } from './recorded-packet.ts'
 
 const payload = v5.subarray(15, 128)

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net'
 import { PassThrough } from 'node:stream'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { PacketReader, type PacketReaderLimits } from '../src/node/dskit-packets.ts'
+import { PacketReader, type PacketReaderLimits } from '../src/sockets/dskit-packets.ts'
 import { v5 } from './recorded-packet.ts'
 
 const limits: PacketReaderLimits = {

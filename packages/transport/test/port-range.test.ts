@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest'
-import { bindFirstFree, portRangeProblems } from '../src/node/port-range.ts'
-import { udpTcpTransport } from '../src/node/udp-tcp.ts'
+import { bindFirstFree, portRangeProblems } from '../src/sockets/port-range.ts'
+import { udpTcpTransport } from '../src/sockets/udp-tcp.ts'
 
 it.each([
   [1, 256],

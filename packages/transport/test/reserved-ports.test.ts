@@ -1,8 +1,8 @@
 // Tests binding where blocks of ports fail with EACCES, as those that Windows reserves for Hyper-V do.
 import { expect, it, vi } from 'vitest'
 import { listenFailed } from '../src/errors.ts'
-import { bindFirstFree } from '../src/node/port-range.ts'
-import { bindSharedPort, MAX_PORT_ATTEMPTS } from '../src/node/socket-transport.ts'
+import { bindFirstFree } from '../src/sockets/port-range.ts'
+import { bindSharedPort, MAX_PORT_ATTEMPTS } from '../src/sockets/socket-transport.ts'
 
 /** Imitates a system that assigns ports in sequence from 40000, and fails with the code that `codeOf` returns. */
 function binder(codeOf: (port: number) => string | undefined = () => undefined) {

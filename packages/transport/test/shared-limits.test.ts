@@ -2,7 +2,7 @@
 import { getEventListeners } from 'node:events'
 import { Socket } from 'node:net'
 import { expect, it } from 'vitest'
-import { InboundConnections } from '../src/node/inbound-connections.ts'
+import { InboundConnections } from '../src/sockets/inbound-connections.ts'
 import { Counters, DialBudget, MAX_DIALS_PER_PEER } from '../src/transport.ts'
 import { Recorder } from './recorder.ts'
 import { VirtualClock } from './virtual-clock.ts'

@@ -4,8 +4,8 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
 import { Guard } from '../src/contract-kit.ts'
-import { tcpTransport } from '../src/node/dskit-tcp.ts'
-import { udpTcpTransport } from '../src/node/udp-tcp.ts'
+import { tcpTransport } from '../src/sockets/dskit-tcp.ts'
+import { udpTcpTransport } from '../src/sockets/udp-tcp.ts'
 import { Recorder } from './recorder.ts'
 
 const history = <const Action>(...actions: Action[]) => fc.array(fc.constantFrom(...actions), { maxLength: 12 })

@@ -1,9 +1,9 @@
 // Tests the limits and counters of streams on loopback sockets.
 import { getEventListeners } from 'node:events'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import type { BindOptions } from '../src/node/bind-options.ts'
-import { tcpTransport } from '../src/node/dskit-tcp.ts'
-import { udpTcpTransport } from '../src/node/udp-tcp.ts'
+import type { BindOptions } from '../src/sockets/bind-options.ts'
+import { tcpTransport } from '../src/sockets/dskit-tcp.ts'
+import { udpTcpTransport } from '../src/sockets/udp-tcp.ts'
 import { MAX_STREAM_QUEUE_BYTES } from '../src/transport.ts'
 import { Recorder, receive, text } from './recorder.ts'
 

@@ -1,8 +1,8 @@
 // The contract tests over TLS, with and without client certificates.
 import { describe, it } from 'vitest'
 import { transportContract } from '../src/contract.ts'
-import { tcpTransport } from '../src/node/dskit-tcp.ts'
-import type { TlsOptions } from '../src/node/tls-options.ts'
+import { tcpTransport } from '../src/sockets/dskit-tcp.ts'
+import type { TlsOptions } from '../src/sockets/tls-options.ts'
 import { authority } from './certificates.ts'
 import { loadCases } from './contract-split.ts'
 

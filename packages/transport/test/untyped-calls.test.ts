@@ -2,7 +2,7 @@
 import { inspect } from 'node:util'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
 import { type MemoryNetwork, memoryNetwork, tcpTransport } from '../src/index.ts'
-import { encodePacketFrame } from '../src/node/dskit-packets.ts'
+import { encodePacketFrame } from '../src/sockets/dskit-packets.ts'
 import { authority } from './certificates.ts'
 import { Recorder } from './recorder.ts'
 

@@ -1,6 +1,6 @@
 // Tests the order of packet writes, using a virtual clock. Dials take 2 s to dead peers and 1 ms to live ones.
 import { beforeEach, describe, expect, it } from 'vitest'
-import { WriterPool, type WriterPoolLimits } from '../src/node/writer-pool.ts'
+import { WriterPool, type WriterPoolLimits } from '../src/sockets/writer-pool.ts'
 import { VirtualClock } from './virtual-clock.ts'
 
 const limits: WriterPoolLimits = {

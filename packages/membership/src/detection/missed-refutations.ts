@@ -3,12 +3,12 @@
  * later probes without repeating its alive message.
  */
 import { OrderedMap } from '@hearsay/runtime/internal'
-import { NO_PEER, StateNumber } from '../contract/members.ts'
-import { extendsHeardSuspicions, recoversMissedRefutations } from '../contract/policy.ts'
 import type { Context } from '../status/context.ts'
 import { remember } from '../status/reaping.ts'
 import type { StatusChanges } from '../status/status-changes.ts'
 import type { Inquiries } from '../sync/inquiries.ts'
+import { NO_PEER, StateNumber } from '../types/members.ts'
+import { extendsHeardSuspicions, recoversMissedRefutations } from '../types/policy.ts'
 
 /** Concurrent requests for the state of suspects that answer probes. A Go member replies with its whole store. */
 export const MAX_REFUTATION_FETCHES = 4

@@ -1,9 +1,9 @@
 /** Which member the failure detector probes next, and when. */
 
-import { mixed } from '../contract/integer-hash.ts'
-import { isLive, isLivePeer, NO_PEER, type PeerIndex, type PeerTable } from '../contract/members.ts'
-import { MAX_WHOLE_ROUND } from '../contract/tuning.ts'
 import type { Context } from '../status/context.ts'
+import { mixed } from '../types/integer-hash.ts'
+import { isLive, isLivePeer, NO_PEER, type PeerIndex, type PeerTable } from '../types/members.ts'
+import { MAX_WHOLE_ROUND } from '../types/tuning.ts'
 
 /**
  * Members queued for an early probe, and the number that may be added between two regular probes. Further ones are

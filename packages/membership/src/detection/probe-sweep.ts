@@ -6,12 +6,12 @@
  * ordinary suspicions, and any packet from a member that refused cancels the verdicts that are still pending.
  */
 
-import { isAlivePeer, isLivePeer, NO_PEER, type PeerIndex } from '../contract/members.ts'
 import { pickPeers } from '../dissemination/peer-selection.ts'
 import type { Context } from '../status/context.ts'
 import type { LocalMember } from '../status/local-member.ts'
 import type { StatusChanges } from '../status/status-changes.ts'
 import { deadlineOrder, NEVER } from '../table/deadlines.ts'
+import { isAlivePeer, isLivePeer, NO_PEER, type PeerIndex } from '../types/members.ts'
 import { indirectPing, MAX_SEARCHED_RELAYS, pingOnStream, type RelayRoutes } from './relay-routes.ts'
 
 /** Members probed concurrently when a mass failure is suspected. In a larger cluster, a random subset is probed. */

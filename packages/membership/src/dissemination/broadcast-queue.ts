@@ -7,10 +7,10 @@
 import { invariant, sumOf } from '@hearsay/runtime/internal'
 import { Part } from '@hearsay/wire'
 import { MAX_STREAM_USER_BYTES } from '@hearsay/wire/internal'
-import type { Broadcast, BroadcastClass, BroadcastEnd } from '../contract/broadcast.ts'
-import { NO_PEER, type PeerIndex } from '../contract/members.ts'
-import { MAX_QUEUED_BYTES, MAX_QUEUED_ITEMS } from '../contract/tuning.ts'
 import { PagedMap } from '../table/paged-map.ts'
+import type { Broadcast, BroadcastClass, BroadcastEnd } from '../types/broadcast.ts'
+import { NO_PEER, type PeerIndex } from '../types/members.ts'
+import { MAX_QUEUED_BYTES, MAX_QUEUED_ITEMS } from '../types/tuning.ts'
 import { TransmitTier } from './broadcast-order.ts'
 
 /**

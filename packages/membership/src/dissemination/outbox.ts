@@ -2,11 +2,11 @@
 
 import { type PacketMessage, Part, type StreamMessage } from '@hearsay/wire'
 import { MAX_COMPOUND_PARTS, MAX_PART_BYTES } from '@hearsay/wire/internal'
-import type { Effect, ExchangeId } from '../contract/inputs-effects.ts'
-import { type Evidence, type MemberEvent, NO_PEER, type PeerIndex, type PeerTable } from '../contract/members.ts'
-import type { Policy } from '../contract/policy.ts'
-import type { Tuning } from '../contract/tuning.ts'
 import { snapshot } from '../table/member-table.ts'
+import type { Effect, ExchangeId } from '../types/inputs-effects.ts'
+import { type Evidence, type MemberEvent, NO_PEER, type PeerIndex, type PeerTable } from '../types/members.ts'
+import type { Policy } from '../types/policy.ts'
+import type { Tuning } from '../types/tuning.ts'
 import { type BroadcastQueue, type Cutoffs, NO_CUTOFFS, type TransmitLimits, transmitLimit } from './broadcast-queue.ts'
 
 /** Bytes for the header of a compound message, for the length of each part, and for a checksum. */

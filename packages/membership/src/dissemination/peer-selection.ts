@@ -1,5 +1,5 @@
 /** Chooses random members as the targets of gossip, push/pulls and indirect pings. */
-import { NO_PEER, type PeerIndex, type PeerTable } from '../contract/members.ts'
+import { NO_PEER, type PeerIndex, type PeerTable } from '../types/members.ts'
 
 /** Restricts the targets of one gossip or push/pull round. */
 export interface RoundChoice {

@@ -1,6 +1,6 @@
 /** dskit's zone-aware routing: the zone in a member's metadata, and the targets that it allows. */
 
-import { isLive, NO_PEER, type PeerIndex, type PeerTable } from '../contract/members.ts'
+import { isLive, NO_PEER, type PeerIndex, type PeerTable } from '../types/members.ts'
 import type { RoundChoice, Routing } from './peer-selection.ts'
 
 /** Role numbers, as dskit encodes them in metadata. Unknown numbers are preserved and treated as `member`. */

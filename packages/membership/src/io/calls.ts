@@ -1,8 +1,8 @@
 /** Turns application calls into state machine requests, and their outcomes into results or errors. */
 import { isUint8Array } from 'node:util/types'
 import { isInstance, shown, stringOf, whenAborted } from '@hearsay/runtime/internal'
-import type { Input, Outcome, RequestId } from '../contract/inputs-effects.ts'
 import { aborted, MemberlistError } from '../errors.ts'
+import type { Input, Outcome, RequestId } from '../types/inputs-effects.ts'
 
 /**
  * The outcome of gossiping a change to the local member. None of the values guarantees that a peer accepted the change.

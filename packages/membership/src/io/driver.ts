@@ -5,8 +5,9 @@
 
 import type { System } from '@hearsay/runtime'
 import { Driver } from '@hearsay/runtime/internal'
-import type { Effect, Input } from '../contract/inputs-effects.ts'
 import { type Deadline, isVerdict } from '../table/deadlines.ts'
+import type { Effect, Input } from '../types/inputs-effects.ts'
+import { WAITING_PACKETS_LIMIT } from '../types/tuning.ts'
 
 /** The part of the state machine that the driver uses. */
 export interface DrivenMachine {
@@ -49,8 +50,6 @@ export interface DriverOptions {
 
 /** Packets or due timers handled before yielding to the event loop. */
 export const PACKETS_PER_TURN = 256
-/** Default size of the inbound packet queue. When it is full, new packets are dropped. */
-export const WAITING_PACKETS_LIMIT = 4096
 /** Maximum bytes drained from the sockets before a member is suspected or declared dead. */
 export const DRAIN_LIMIT_BYTES = 16 * 1024 * 1024
 /** Number of consecutive event loop turns without input after which the sockets count as drained. */

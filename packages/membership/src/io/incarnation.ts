@@ -1,11 +1,11 @@
 /** Chooses a member's initial incarnation and persists it across restarts. */
 
 import { messageOf, shown, stringOf, TimeLimit } from '@hearsay/runtime/internal'
-import type { IncarnationStore } from '../contract/incarnation-store.ts'
-import { MAX_INCARNATION } from '../contract/tuning.ts'
 import { MemberlistError } from '../errors.ts'
+import type { MemberlistSettings } from '../options/options.ts'
+import type { IncarnationStore } from '../types/incarnation-store.ts'
+import { MAX_INCARNATION } from '../types/tuning.ts'
 import type { Counters } from './metrics.ts'
-import type { MemberlistSettings } from './options.ts'
 
 /** How often a changed incarnation is saved. */
 export const SAVE_INTERVAL_MS = 5000

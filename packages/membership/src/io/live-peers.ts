@@ -1,5 +1,5 @@
 /** Finds the live peer that advertises an address. There is none until the member has a table. */
-import { isLive, isLivePeer, NO_PEER, type PeerTable } from '../contract/members.ts'
+import { isLive, isLivePeer, NO_PEER, type PeerTable } from '../types/members.ts'
 
 export function livePeerAt(table: PeerTable | undefined, address: string): string | undefined {
   if (!table) return undefined

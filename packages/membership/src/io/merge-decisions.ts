@@ -1,7 +1,7 @@
 /** Requests the delegates' approval of a join. */
 
 import type { System } from '@hearsay/runtime'
-import type { Member } from '../contract/members.ts'
+import type { Member } from '../types/members.ts'
 import type { Delegates } from './delegates.ts'
 import type { Counters } from './metrics.ts'
 

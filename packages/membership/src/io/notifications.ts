@@ -2,7 +2,7 @@
 
 import type { System } from '@hearsay/runtime'
 import { Fifo } from '@hearsay/runtime/internal'
-import { MAX_WAITING_NOTICE_BYTES, MAX_WAITING_NOTICES } from '../contract/tuning.ts'
+import { MAX_WAITING_NOTICE_BYTES, MAX_WAITING_NOTICES } from '../types/tuning.ts'
 
 /** Notifications delivered before yielding to the event loop. */
 const NOTIFICATIONS_PER_TURN = 1024

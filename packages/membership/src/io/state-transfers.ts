@@ -2,7 +2,7 @@
  * Tracks the push/pulls that carry a large state, so that a leaving member can finish them. A stream does not show how
  * much of a write has arrived, so the receiver of a reply reports its progress by packet.
  */
-import { hostOf } from '../contract/members.ts'
+import { hostOf } from '../types/members.ts'
 import { LARGE_TRANSFER_BYTES, SLOWEST_BYTES_PER_MS } from './transfer-timeout.ts'
 
 /** The packet notice that a large reply is still arriving. */

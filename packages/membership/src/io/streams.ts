@@ -17,18 +17,18 @@ import {
   type StreamRole,
 } from '@hearsay/wire'
 import { isFrameTooLarge } from '@hearsay/wire/internal'
-import type { Effect, ExchangeId, Input } from '../contract/inputs-effects.ts'
+import type { MemberlistSettings } from '../options/options.ts'
+import type { Effect, ExchangeId, Input } from '../types/inputs-effects.ts'
 import {
   MAX_INBOUND_PUSH_PULLS,
   MAX_RECEIVED_STATES,
   MAX_UNFINISHED_REQUEST_BYTES,
   PUSH_PULL_GRACE_MS,
-} from '../contract/tuning.ts'
+} from '../types/tuning.ts'
 import type { Refusal } from './large-packets.ts'
 import type { LinkHints } from './link-hints.ts'
 import type { Counters } from './metrics.ts'
 import { isUndecided, replyRefusal, streamRefusal } from './mismatches.ts'
-import type { MemberlistSettings } from './options.ts'
 import type { Arrival, ReadingTurns } from './reading-turns.ts'
 import { PROGRESS_NOTICE, StateTransfer, StateTransfers } from './state-transfers.ts'
 import { LARGE_TRANSFER_BYTES, TransferTimeout } from './transfer-timeout.ts'

@@ -1,5 +1,5 @@
 /** The timeout of a stream, which allows for large messages on slow links. */
-import type { NodeSystem } from './system.ts'
+import type { NodeSystem } from '../options/system.ts'
 
 /** Minimum size of a transfer for which the timeout is extended. */
 export const LARGE_TRANSFER_BYTES = 64 * 1024

@@ -1,6 +1,6 @@
 /** The members that were declared dead, as candidates for reconnection. */
 import { OrderedMap } from '@hearsay/runtime/internal'
-import { NO_PEER, type PeerIndex, type PeerTable } from '../contract/members.ts'
+import { NO_PEER, type PeerIndex, type PeerTable } from '../types/members.ts'
 
 /**
  * Remembers failed members, even after their records are reaped. Members that have rejoined stay listed until

@@ -1,12 +1,12 @@
 /** Joins a cluster through push/pulls with given addresses. */
 
 import type { PushPull } from '@hearsay/wire'
-import type { RequestId, SeedOutcome } from '../contract/inputs-effects.ts'
-import { indices, NO_PEER, type PeerIndex } from '../contract/members.ts'
-import { JOIN_CONCURRENCY } from '../contract/tuning.ts'
 import type { Context } from '../status/context.ts'
 import type { PreviousAddress } from '../status/takeover/previous-address.ts'
 import type { ExchangeEnd, PushPulls } from '../sync/push-pull.ts'
+import type { RequestId, SeedOutcome } from '../types/inputs-effects.ts'
+import { indices, NO_PEER, type PeerIndex } from '../types/members.ts'
+import { JOIN_CONCURRENCY } from '../types/tuning.ts'
 import { isOfSameWave } from './same-wave.ts'
 
 /**

@@ -3,14 +3,14 @@
  * seed. Any such address may have been reused by another cluster, which must not be joined.
  */
 import type { Ping, PushPull } from '@hearsay/wire'
-import type { JoinCommand, SeedHistory, SeedOutcome } from '../contract/inputs-effects.ts'
-import { isLivePeer, NO_PEER, type PeerIndex, StateNumber } from '../contract/members.ts'
 import type { Context } from '../status/context.ts'
 import { replyAddress } from '../status/reply-address.ts'
 import { DskitGroups } from '../sync/dskit-groups.ts'
 import type { Inquiries } from '../sync/inquiries.ts'
 import type { ExchangeEnd, PushPulls } from '../sync/push-pull.ts'
 import { deadlineOrder, NEVER } from '../table/deadlines.ts'
+import type { JoinCommand, SeedHistory, SeedOutcome } from '../types/inputs-effects.ts'
+import { isLivePeer, NO_PEER, type PeerIndex, StateNumber } from '../types/members.ts'
 import { FailedContacts } from './failed-contacts.ts'
 import { outcomeOf } from './join.ts'
 import { hasStayingMember, hearsayNamesAt, isOtherCluster, isOwnCluster } from './remote-state.ts'

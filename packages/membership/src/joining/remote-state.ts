@@ -1,8 +1,8 @@
 /** Tells from the member list at an address which cluster is there. */
 import { runsHearsay, stableName, startedAtMs } from '@hearsay/runtime/internal'
 import type { PushPull } from '@hearsay/wire'
-import { isLivePeer, NO_PEER, StateNumber } from '../contract/members.ts'
 import { type Context, endpointOf } from '../status/context.ts'
+import { isLivePeer, NO_PEER, StateNumber } from '../types/members.ts'
 
 /** Allowance for the time between a seed's failure and its being declared dead. */
 const UNNOTICED_MS = 60_000

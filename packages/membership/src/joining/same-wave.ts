@@ -1,7 +1,7 @@
 /** Tells the replicas that start together with the local member from established members. */
 import { startedAtMs } from '@hearsay/runtime/internal'
-import type { PeerIndex } from '../contract/members.ts'
 import type { Context } from '../status/context.ts'
+import type { PeerIndex } from '../types/members.ts'
 
 /** A member that started at most this long before the local one may belong to the same wave of new replicas. */
 const SAME_WAVE_MS = 30_000

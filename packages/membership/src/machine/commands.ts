@@ -3,15 +3,15 @@
  */
 
 import { invariant } from '@hearsay/runtime/internal'
-import type { BroadcastEnd } from '../contract/broadcast.ts'
-import type { Outcome, RequestId } from '../contract/inputs-effects.ts'
-import { isLive, NO_PEER } from '../contract/members.ts'
-import { MAX_INCARNATION, MAX_META_BYTES } from '../contract/tuning.ts'
 import type { Context } from '../status/context.ts'
 import type { LocalMember } from '../status/local-member.ts'
 import type { AddressChanges } from '../status/takeover/address-changes.ts'
 import type { ExchangeEnd, PushPulls } from '../sync/push-pull.ts'
 import { DeadlineHeap, deadlineOrder, type Timed } from '../table/deadlines.ts'
+import type { BroadcastEnd } from '../types/broadcast.ts'
+import type { Outcome, RequestId } from '../types/inputs-effects.ts'
+import { isLive, NO_PEER } from '../types/members.ts'
+import { MAX_INCARNATION, MAX_META_BYTES } from '../types/tuning.ts'
 import { LeaveNotices } from './leave-notices.ts'
 
 /** A request that is pending until its announcement has been gossiped. */

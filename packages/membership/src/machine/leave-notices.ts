@@ -2,10 +2,10 @@
  * Notifies peers directly that the local member is leaving: by packet, or over a stream if packets do not get through.
  */
 import type { Dead } from '@hearsay/wire'
-import { indices, isLivePeer, NO_PEER } from '../contract/members.ts'
 import type { Context } from '../status/context.ts'
 import type { PushPulls } from '../sync/push-pull.ts'
 import { deadlineOrder, NEVER } from '../table/deadlines.ts'
+import { indices, isLivePeer, NO_PEER } from '../types/members.ts'
 
 /**
  * Minimum timeout for the stream phase. A longer probe interval is used instead, since it indicates a slower network.

@@ -2,10 +2,10 @@
 
 import type { Timers } from '@hearsay/runtime/internal'
 import { pause, unlessAborted } from '@hearsay/runtime/internal'
-import type { SeedOutcome } from '../contract/inputs-effects.ts'
-import { JOIN_CONCURRENCY, MAX_JOIN_BATCH } from '../contract/tuning.ts'
+import type { Resolver } from '../dns/system.ts'
 import { aborted, MemberlistError } from '../errors.ts'
-import type { Resolver } from '../io/names/system.ts'
+import type { SeedOutcome } from '../types/inputs-effects.ts'
+import { JOIN_CONCURRENCY, MAX_JOIN_BATCH } from '../types/tuning.ts'
 import { resolveSeed, seedProblem } from './resolve-seed.ts'
 
 /*

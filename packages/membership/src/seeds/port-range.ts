@@ -4,10 +4,10 @@
  */
 import { droppable, pause, unlessAborted } from '@hearsay/runtime/internal'
 import type { PortRange } from '@hearsay/transport'
-import type { SeedOutcome } from '../contract/inputs-effects.ts'
-import { hostOf } from '../contract/members.ts'
 import { aborted } from '../errors.ts'
-import type { NodeSystem } from '../io/system.ts'
+import type { NodeSystem } from '../options/system.ts'
+import type { SeedOutcome } from '../types/inputs-effects.ts'
+import { hostOf } from '../types/members.ts'
 import { type JoiningHost, type JoinResult, joinSeeds } from './join-seeds.ts'
 
 /**

@@ -1,8 +1,9 @@
 /** The seeds of earlier joins, with the addresses that their names last resolved to. */
-import { MAX_REMEMBERED_SEEDS, MAX_SEED_ADDRESSES } from '../contract/tuning.ts'
+
 import type { Counters } from '../io/metrics.ts'
 import { JITTER, retryPauseMs, SOON_FOR_MS } from '../joining/retry-pause.ts'
 import { NEVER } from '../table/deadlines.ts'
+import { MAX_REMEMBERED_SEEDS, MAX_SEED_ADDRESSES } from '../types/tuning.ts'
 import type { ResolvedSeed } from './resolve-seed.ts'
 
 /** What {@link RememberedSeeds} depends on. */

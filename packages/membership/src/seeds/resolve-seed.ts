@@ -3,10 +3,10 @@
 import type { OptionProblem } from '@hearsay/runtime'
 import { messageOf, textProperty } from '@hearsay/runtime/internal'
 import { formatAddress, parseAddress } from '@hearsay/wire'
+import { isUnanswered } from '../dns/search.ts'
+import type { Resolver } from '../dns/system.ts'
 import { closed } from '../errors.ts'
-import type { Admission } from '../io/admission.ts'
-import { isUnanswered } from '../io/names/search.ts'
-import type { Resolver } from '../io/names/system.ts'
+import type { Admission } from '../options/admission.ts'
 
 /** Wraps a resolver so that concurrent lookups of the same name share one query. */
 export class SharedLookups implements Resolver {

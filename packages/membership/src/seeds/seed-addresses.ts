@@ -2,10 +2,10 @@
  * Tracks which seed addresses lack a live member, and when each is due for a retry. It has no timer and does no I/O.
  */
 import { runsHearsay } from '@hearsay/runtime/internal'
-import type { SeedHistory, SeedOutcome } from '../contract/inputs-effects.ts'
-import { isLivePeer, NO_PEER, type PeerTable } from '../contract/members.ts'
 import { JITTER, retryPauseMs, SHARED_BY, SOON_FOR_MS, SOON_MS } from '../joining/retry-pause.ts'
 import { NEVER } from '../table/deadlines.ts'
+import type { SeedHistory, SeedOutcome } from '../types/inputs-effects.ts'
+import { isLivePeer, NO_PEER, type PeerTable } from '../types/members.ts'
 
 /** How long a seed may keep answering after it has announced its leave. */
 const LEAVING_MS = 10_000

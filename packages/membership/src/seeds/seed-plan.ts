@@ -1,6 +1,6 @@
 /** What a member is told about its seeds: which they are, and when to run a join round over them. */
 import type { ProblemLogger } from '@hearsay/runtime'
-import type { SeedStatus } from '../contract/parts.ts'
+import type { SeedStatus } from '../types/parts.ts'
 
 /** Seeds that may change. */
 export interface SeedList {

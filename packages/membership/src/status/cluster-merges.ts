@@ -4,8 +4,8 @@
  */
 
 import { startedAtMs } from '@hearsay/runtime/internal'
-import { indices, isLive } from '../contract/members.ts'
 import { deadlineOrder, NEVER } from '../table/deadlines.ts'
+import { indices, isLive } from '../types/members.ts'
 import type { Context } from './context.ts'
 
 /** Time for two merging clusters to discover each other's members. The merge is evaluated at the end of this window. */

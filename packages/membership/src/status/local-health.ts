@@ -1,5 +1,5 @@
 /** Lifeguard's local health score. */
-import type { Research } from '../contract/policy.ts'
+import type { Research } from '../types/policy.ts'
 
 /** Lifeguard's local health score, which estimates how degraded the local member is. 0 is healthy. */
 export class LocalHealth {

@@ -2,8 +2,8 @@
 import type { Listening } from '@hearsay/transport'
 import { type Alive, type Dead, formatAddress, Part, parseAddress } from '@hearsay/wire'
 import { parseIp } from '@hearsay/wire/internal'
-import type { BroadcastEnd } from '../contract/broadcast.ts'
-import { MAX_INCARNATION, MAX_WHOLE_ROUND } from '../contract/tuning.ts'
+import type { BroadcastEnd } from '../types/broadcast.ts'
+import { MAX_INCARNATION, MAX_WHOLE_ROUND } from '../types/tuning.ts'
 import type { Context } from './context.ts'
 
 /** Announces the local member. */

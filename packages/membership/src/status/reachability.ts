@@ -1,7 +1,7 @@
 /** Detects whether peers know the local member and can reach it at its advertised address. */
 
-import type { Reach } from '../contract/inputs-effects.ts'
 import type { Outbox } from '../dissemination/outbox.ts'
+import type { Reach } from '../types/inputs-effects.ts'
 
 /**
  * Consecutive indications that this member is unreachable required before reporting a problem, since a few packets may

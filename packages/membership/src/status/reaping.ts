@@ -4,8 +4,8 @@
  */
 import { invariant, OrderedMap } from '@hearsay/runtime/internal'
 import type { Dead } from '@hearsay/wire'
-import { indices, isLive, type PeerIndex } from '../contract/members.ts'
 import { deadlineOrder, NEVER } from '../table/deadlines.ts'
+import { indices, isLive, type PeerIndex } from '../types/members.ts'
 import type { Context } from './context.ts'
 
 /** Margin that keeps a record strictly longer than `gossip.toTheDeadMs`. */

@@ -2,7 +2,7 @@
 
 import { formatAddress, type Ping } from '@hearsay/wire'
 import { isAddressText } from '@hearsay/wire/internal'
-import { hostOf, NO_PEER } from '../contract/members.ts'
+import { hostOf, NO_PEER } from '../types/members.ts'
 import type { Context } from './context.ts'
 
 /**

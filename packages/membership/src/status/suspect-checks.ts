@@ -1,7 +1,7 @@
 /** Checks on a suspect before it is declared dead, since gossip may not have reached it. */
 
 import type { Suspect } from '@hearsay/wire'
-import type { PeerIndex } from '../contract/members.ts'
+import type { PeerIndex } from '../types/members.ts'
 import { type Context, pickAliveEndpoints } from './context.ts'
 import { wantedConfirmations } from './suspicion.ts'
 

@@ -5,9 +5,9 @@
  */
 import { OrderedMap, runsHearsay, stableName } from '@hearsay/runtime/internal'
 import type { PushPull } from '@hearsay/wire'
-import { hostOf, indices, isAlivePeer, isLivePeer, type PeerIndex, StateNumber } from '../contract/members.ts'
 import { type Context, endpointOf } from '../status/context.ts'
 import { remember } from '../status/reaping.ts'
+import { hostOf, indices, isAlivePeer, isLivePeer, type PeerIndex, StateNumber } from '../types/members.ts'
 
 /** Probe intervals that usually pass between the last contact with a group and the first suspicion. */
 const UNNOTICED_PROBES = 2

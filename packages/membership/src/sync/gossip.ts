@@ -1,10 +1,10 @@
 /** Gossip rounds: when queued broadcasts are sent, and to which members. */
 
-import { isLive, type PeerIndex } from '../contract/members.ts'
 import { SMALL_CLUSTER } from '../dissemination/outbox.ts'
 import { pickForRound, pickPeers } from '../dissemination/peer-selection.ts'
 import type { Context } from '../status/context.ts'
 import { deadlineOrder, NEVER } from '../table/deadlines.ts'
+import { isLive, type PeerIndex } from '../types/members.ts'
 
 /** Delay before the first gossip round after an idle period, so that changes that arrive together are batched. */
 export const PROMPT_GOSSIP_MS = 5

@@ -1,7 +1,7 @@
 /** Received states that await the application's approval of a join. */
 import type { PushPull } from '@hearsay/wire'
-import { memberOf, statuses } from '../contract/members.ts'
 import type { Outbox } from '../dissemination/outbox.ts'
+import { memberOf, statuses } from '../types/members.ts'
 
 /** Remote states awaiting the application's merge decision. Each may be large. */
 export const MAX_HELD_MERGES = 8

@@ -1,7 +1,7 @@
 /** Identifies the process at an address without revealing the local cluster. */
 import type { NodeState, PushPull, StreamMessage } from '@hearsay/wire'
-import { StateNumber } from '../contract/members.ts'
 import { type Context, endpointOf } from '../status/context.ts'
+import { StateNumber } from '../types/members.ts'
 
 /** Receives the state of the process at the address, or `undefined` and the reason if it returned none. */
 type OnAnswer = (state: PushPull | undefined, now: number, reason?: string) => void

@@ -1,6 +1,6 @@
 /** Checks that protocol versions are compatible before a received state is merged. */
 import type { NodeState, Versions } from '@hearsay/wire'
-import { StateNumber } from '../contract/members.ts'
+import { StateNumber } from '../types/members.ts'
 
 const noVersions: Versions = {
   protocolMin: 0,

@@ -1,7 +1,7 @@
 /** The member table, stored as one array per field instead of one object per member. */
 
 import { type NodeState, type NodeStates, parseAddress, type Versions } from '@hearsay/wire'
-import { mixed } from '../contract/integer-hash.ts'
+import { mixed } from '../types/integer-hash.ts'
 import {
   Circle,
   type Member,
@@ -13,7 +13,7 @@ import {
   packed,
   StateNumber,
   statuses,
-} from '../contract/members.ts'
+} from '../types/members.ts'
 import { capacityFor, grown } from './column-growth.ts'
 import { AddressColumn, EndpointIndex, hashEndpoint } from './endpoint-index.ts'
 import { MetaColumn } from './meta-column.ts'

@@ -2,10 +2,10 @@
 
 import type { PacketMessage } from '@hearsay/wire'
 import { defaultVersions } from '@hearsay/wire/internal'
-import { improved, type Policy } from '../../../../packages/membership/src/contract/policy.ts'
-import { lan, type Tuning } from '../../../../packages/membership/src/contract/tuning.ts'
-import { nodeSystem } from '../../../../packages/membership/src/io/system.ts'
 import { Machine } from '../../../../packages/membership/src/machine/machine.ts'
+import { nodeSystem } from '../../../../packages/membership/src/options/system.ts'
+import { improved, type Policy } from '../../../../packages/membership/src/types/policy.ts'
+import { lan, type Tuning } from '../../../../packages/membership/src/types/tuning.ts'
 import { aliveOf } from '../inputs.ts'
 
 export const selfName = 'member-27-bytes-long-name-0'

@@ -1,8 +1,8 @@
 /** Benchmarks picking a few random members from a large cluster. */
 import { defaultVersions } from '@hearsay/wire/internal'
-import { isLivePeer } from '../../../../packages/membership/src/contract/members.ts'
 import { pickPeers } from '../../../../packages/membership/src/dissemination/peer-selection.ts'
 import { PeerColumns } from '../../../../packages/membership/src/table/member-table.ts'
+import { isLivePeer } from '../../../../packages/membership/src/types/members.ts'
 import { aliveOf } from '../inputs.ts'
 import type { Item } from '../item.ts'
 import { lazily, random, selfName } from './member.ts'

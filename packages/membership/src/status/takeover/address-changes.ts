@@ -1,7 +1,7 @@
 /** The check of the old address of a member that has left, before its name moves to a new one. */
 import { type Dead, formatAddress, type Ping } from '@hearsay/wire'
-import type { CompleteAlive, PeerIndex, Source } from '../../contract/members.ts'
 import { DeadlineHeap, deadlineOrder, type Timed } from '../../table/deadlines.ts'
+import type { CompleteAlive, PeerIndex, Source } from '../../types/members.ts'
 import { type Context, pickAliveEndpoints } from '../context.ts'
 
 /** Address changes awaiting verification. Further ones must be announced again. */

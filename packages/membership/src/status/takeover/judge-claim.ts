@@ -1,5 +1,5 @@
 /** Decides about a claim: an alive message that announces another member's name from a new address. */
-import type { MemberStatus } from '../../contract/members.ts'
+import type { MemberStatus } from '../../types/members.ts'
 
 /** The record of the holder, which is the member listed under the name, and the claim. */
 export interface ClaimFacts {

@@ -9,17 +9,9 @@
  */
 import { OrderedMap } from '@hearsay/runtime/internal'
 import type { Dead, NodeState, Ping } from '@hearsay/wire'
-import {
-  aliveOf,
-  isAlivePeer,
-  isLive,
-  isLivePeer,
-  NO_PEER,
-  type PeerIndex,
-  StateNumber,
-} from '../../contract/members.ts'
-import { ACCUSATION_CEILING } from '../../contract/tuning.ts'
 import { pickPeers } from '../../dissemination/peer-selection.ts'
+import { aliveOf, isAlivePeer, isLive, isLivePeer, NO_PEER, type PeerIndex, StateNumber } from '../../types/members.ts'
+import { ACCUSATION_CEILING } from '../../types/tuning.ts'
 import { type Context, portOf } from '../context.ts'
 import type { LocalMember } from '../local-member.ts'
 import { remember } from '../reaping.ts'

@@ -9,14 +9,7 @@
  */
 import { runsHearsay } from '@hearsay/runtime/internal'
 import { type Dead, formatAddress, type NodeState, Part } from '@hearsay/wire'
-import {
-  type CompleteAlive,
-  hasGoMember,
-  isLive,
-  NO_PEER,
-  type PeerIndex,
-  type Source,
-} from '../../contract/members.ts'
+import { type CompleteAlive, hasGoMember, isLive, NO_PEER, type PeerIndex, type Source } from '../../types/members.ts'
 import { addressOf, type Context, portOf } from '../context.ts'
 import type { LocalMember } from '../local-member.ts'
 import { Reminders } from '../reminders.ts'

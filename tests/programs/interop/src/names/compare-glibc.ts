@@ -6,7 +6,7 @@ import assert from 'node:assert'
 import { execFile, execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
-import { nameResolver } from '../../../../../packages/membership/src/io/names/system.ts'
+import { nameResolver } from '../../../../../packages/membership/src/dns/system.ts'
 import { startNameServer } from '../../../../kit/servers/name-server.ts'
 import { variablesCases } from './variables.ts'
 

@@ -10,6 +10,7 @@
 import type { Memberlist } from '@hearsay/membership'
 import { pause } from '@hearsay/runtime/internal'
 import type { MessagingCore } from '../calls/core.ts'
+import type { Reports } from '../calls/reports.ts'
 import { isLiveMember } from '../live-members.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { Topics } from '../topics/topics.ts'
@@ -17,7 +18,6 @@ import { TopicReader } from '../topics/wire.ts'
 import { readFrames } from '../wire/frames.ts'
 import type { Goodbye } from './goodbye.ts'
 import type { Replacements } from './replacements.ts'
-import type { Reports } from './reports.ts'
 import type { Witness } from './witness.ts'
 
 const BACKLOG_INTERVAL_MS = 500

@@ -9,13 +9,13 @@ import { abortedBy } from '../calls/call-errors.ts'
 import type { BroadcastResult, RequestContext } from '../calls/call-types.ts'
 import type { MessagingCore } from '../calls/core.ts'
 import { isUnsupported, MessagingError } from '../errors.ts'
+import { type DepartureNotice, REFUTATION_MS, remember, takeoverMs } from '../gaps/departures.ts'
 import { isLive, isLiveMember } from '../live-members.ts'
 import type { Presences } from '../presence/presences.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { Body } from '../wire/bodies.ts'
 import { decodeBody, encodeBody } from '../wire/bodies.ts'
 import { type Announced, AnnouncementRound, MAX_ANNOUNCEMENTS_AT_ONCE } from './announcement-round.ts'
-import { type DepartureNotice, REFUTATION_MS, remember, takeoverMs } from './departures.ts'
 
 /** How long a member waits for gossip about an announced member before replying that the member is unknown. */
 const GOSSIP_WAIT_MS = 1000

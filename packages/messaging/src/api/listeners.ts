@@ -2,10 +2,10 @@
 import type { Memberlist, Message, TaggedMemberEvent } from '@hearsay/membership'
 import { demandListener } from '@hearsay/membership/internal'
 import type { GapEvent, NodeMessage, RejoinEvent } from '../calls/call-types.ts'
+import type { Reports } from '../calls/reports.ts'
 import { invalidArgument } from '../errors.ts'
 import type { MessageReaders } from './message-readers.ts'
 import type { NodeRole } from './messaging-options.ts'
-import type { Reports } from './reports.ts'
 
 /** The events of a node and of `Messaging`, by name. */
 export interface MessagingEvents {

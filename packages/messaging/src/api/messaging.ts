@@ -33,6 +33,7 @@ import {
   type StreamDefinition,
   shown,
 } from '@hearsay/runtime/internal'
+import { Announcements } from '../announcements/announcements.ts'
 import { assertValidRequestName, tooLarge } from '../calls/call-errors.ts'
 import type {
   Abortable,
@@ -45,10 +46,16 @@ import type {
 import { MessagingCore } from '../calls/core.ts'
 import type { Answering } from '../calls/handlers.ts'
 import type { StorePort } from '../calls/options.ts'
+import { Reports } from '../calls/reports.ts'
 import { OutgoingCall, tracedHandler } from '../calls/request-tracing.ts'
 import type { Caller } from '../calls/requests.ts'
 import { ClockMonitor } from '../clocks/clock-monitor.ts'
 import { invalidArgument, MessagingError, type MessagingErrorCode } from '../errors.ts'
+import { Continuity } from '../gaps/continuity.ts'
+import { Goodbye } from '../gaps/goodbye.ts'
+import { Replacements } from '../gaps/replacements.ts'
+import { Undelivered } from '../gaps/undelivered.ts'
+import { Witness } from '../gaps/witness.ts'
 import { Presences } from '../presence/presences.ts'
 import type { Presence } from '../presence/types.ts'
 import type { Call } from '../sessions/call.ts'
@@ -63,26 +70,19 @@ import { BODY_TOO_LARGE, type Body, CapturedBody, decodeBody, encodePooledBody, 
 import { Format, MAX_BODY_BYTES, type RingKey } from '../wire/frames.ts'
 import type { ReceivedMessages } from '../wire/received-messages.ts'
 import { serveActivity } from './activity.ts'
-import { Announcements } from './announcements.ts'
 import { discardAnswer, encodeAnswer } from './answers.ts'
 import { BodyValidation } from './body-validation.ts'
 import { BroadcastOutcome } from './broadcast-outcome.ts'
-import { Continuity } from './continuity.ts'
-import { Goodbye } from './goodbye.ts'
 import { type MessagingEvents, MessagingListeners } from './listeners.ts'
 import { MessageReaders } from './message-readers.ts'
 import type { BroadcastOptions, GossipOptions, MessagingMethods, SendOptions } from './messaging-methods.ts'
 import { assertValidArguments, type MessagingOptions, type NodeRole } from './messaging-options.ts'
 import { afterMessages, deliverToListeners, isBehind } from './node-message.ts'
 import { type NodeMethods, nodeMethods } from './node-methods.ts'
-import { Replacements } from './replacements.ts'
-import { Reports } from './reports.ts'
 import { assertStillOwner, type OwnsTarget, type RequestOwner, ringRequests, withRingKey } from './ring-requests.ts'
 import { bindRpc, nameOf, type Rpc } from './rpc.ts'
 import { leaveSteps } from './shutdown.ts'
 import { type StoreConnections, storeConnections } from './store-peers.ts'
-import { Undelivered } from './undelivered.ts'
-import { Witness } from './witness.ts'
 
 const abortChecks: Checks<Abortable> = { signal: abortSignal }
 const sendChecks: Checks<SendOptions> = { signal: abortSignal, reliable: flag }

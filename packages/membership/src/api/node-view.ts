@@ -1,12 +1,12 @@
 /** A member in the shape of a node. `createNode` returns one, and the packages that take a node get one. */
 import type { ProblemLogger } from '@hearsay/runtime'
 import type { Keyring } from '@hearsay/wire'
-import type { Parts, SeedStatus } from '../contract/parts.ts'
-import type { MemberProblem } from '../contract/problems.ts'
-import type { TaggedMember, TaggedMemberEvent } from '../io/member-tags.ts'
 import type { MemberlistMetrics } from '../io/metrics.ts'
-import type { MemberlistSettings } from '../io/options.ts'
+import type { TaggedMember, TaggedMemberEvent } from '../options/member-tags.ts'
+import type { MemberlistSettings } from '../options/options.ts'
 import type { Seeds } from '../seeds/seeds.ts'
+import type { Parts, SeedStatus } from '../types/parts.ts'
+import type { MemberProblem } from '../types/problems.ts'
 
 interface SignalOption {
   readonly signal?: AbortSignal | undefined

@@ -2,10 +2,10 @@
 import { type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
 import { parseAddress } from '@hearsay/wire'
 import { parseIp } from '@hearsay/wire/internal'
-import type { Reach } from '../contract/inputs-effects.ts'
-import type { MemberProblem } from '../contract/problems.ts'
-import type { NodeSystem } from '../io/system.ts'
+import type { NodeSystem } from '../options/system.ts'
 import { isLoopback, isOfHost } from '../status/local-member.ts'
+import type { Reach } from '../types/inputs-effects.ts'
+import type { MemberProblem } from '../types/problems.ts'
 
 /**
  * Remedy texts, depending on whether the transport is configured through `createNode` or created for a standalone

@@ -3,12 +3,12 @@ import type { Memberlist } from '@hearsay/membership'
 import { type MessagingPart, whileOthersListen } from '@hearsay/membership/internal'
 import type { TimeLimit } from '@hearsay/runtime/internal'
 import type { MessagingCore } from '../calls/core.ts'
+import type { Reports } from '../calls/reports.ts'
+import { type Goodbye, HANDOVER_TIMEOUT_MS } from '../gaps/goodbye.ts'
+import type { Witness } from '../gaps/witness.ts'
 import type { Presences } from '../presence/presences.ts'
 import type { Streams } from '../streams/streams.ts'
 import type { Topics } from '../topics/topics.ts'
-import { type Goodbye, HANDOVER_TIMEOUT_MS } from './goodbye.ts'
-import type { Reports } from './reports.ts'
-import type { Witness } from './witness.ts'
 
 /** Maximum wait for the calls that were made while the leave was being announced. */
 const LAST_CALLS_MS = 1000

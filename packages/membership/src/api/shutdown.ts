@@ -1,9 +1,9 @@
 /** The one owner of a member's shutdown: the leave and the close of all its parts, in order. */
 import { type MemberClient, type MemberShutdown, messageOf, TimeLimit } from '@hearsay/runtime/internal'
-import type { Parts } from '../contract/parts.ts'
 import type { SpreadResult } from '../io/calls.ts'
-import type { MemberlistSettings } from '../io/options.ts'
+import type { MemberlistSettings } from '../options/options.ts'
 import type { Seeds } from '../seeds/seeds.ts'
+import type { Parts } from '../types/parts.ts'
 
 /** Timeout of the leave with which `await using` ends. */
 const DISPOSE_TIMEOUT_MS = 5000

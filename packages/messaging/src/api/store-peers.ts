@@ -4,9 +4,9 @@ import { type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
 import type { MessagingCore } from '../calls/core.ts'
 import type { ClockMonitor } from '../clocks/clock-monitor.ts'
 import { MessagingError } from '../errors.ts'
+import type { Replacements } from '../gaps/replacements.ts'
 import type { WriteChannel } from '../sessions/write-order.ts'
 import type { MessagingSystem } from '../system.ts'
-import type { Replacements } from './replacements.ts'
 
 /** Matches `KvPeers` of `@hearsay/kv`, on which this package does not depend. */
 interface StorePeers {

@@ -18,12 +18,12 @@ import { assertOptionsObject, invalidCall } from '../arguments.ts'
 import { invalidOptions, RingError } from '../errors.ts'
 import { routingMarkOf, withOrigin, withRandomId } from '../instances/marks.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'
-import { replicaDesc } from '../instances/other-dskit-values.ts'
 import { FORGET_AFTER_TIMEOUTS } from '../instances/stated-settings.ts'
 import { withoutWildcard } from '../instances/wildcard.ts'
 import type { InstanceView } from '../lookup/instance-view.ts'
 import { DEFAULT_HEARTBEAT_TIMEOUT_MS } from '../lookup/view-options.ts'
 import { type MemberDeathWatch, type WatchDeathsOptions, watchDeaths } from '../members/watch-deaths.ts'
+import { replicaDesc } from '../mimir/ha-tracker.ts'
 import type { AskInstance } from '../options/ask-instance.ts'
 import {
   type DefinedRingOptions,

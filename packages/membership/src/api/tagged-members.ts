@@ -1,7 +1,7 @@
 /** Adds the decoded tags to the snapshots of members. */
 import type { MemberTags } from '@hearsay/wire'
-import type { Member } from '../contract/members.ts'
-import type { TaggedMember } from '../io/member-tags.ts'
+import type { TaggedMember } from '../options/member-tags.ts'
+import type { Member } from '../types/members.ts'
 
 /** Whether freezing protects a value, which it does not for dates and bytes. */
 const isFreezable = (value: unknown): boolean =>

@@ -3,9 +3,9 @@ import type { OptionProblems } from '@hearsay/runtime/internal'
 import { messageOf } from '@hearsay/runtime/internal'
 import type { MemberTags } from '@hearsay/wire'
 import { decodeMemberTags, encodeMemberTags } from '@hearsay/wire/internal'
-import type { Member, MemberEvent } from '../contract/members.ts'
-import { MAX_META_BYTES } from '../contract/tuning.ts'
 import { afterZoneMeta, encodeZoneMeta, ZoneRole } from '../dissemination/zone-routing.ts'
+import type { Member, MemberEvent } from '../types/members.ts'
+import { MAX_META_BYTES } from '../types/tuning.ts'
 
 /** A snapshot of one member, with its tags. */
 export interface TaggedMember extends Member {

@@ -28,8 +28,9 @@ import {
 import type { Transport } from '@hearsay/transport'
 import { type Encryption, Keyring, type MemberTags } from '@hearsay/wire'
 import { cidrProblem, MAX_LABEL_BYTES } from '@hearsay/wire/internal'
-import type { IncarnationStore } from '../contract/incarnation-store.ts'
-import { improved, type Policy } from '../contract/policy.ts'
+import type { Routing } from '../dissemination/peer-selection.ts'
+import type { IncarnationStore } from '../types/incarnation-store.ts'
+import { improved, type Policy } from '../types/policy.ts'
 import {
   checkTuning,
   lan,
@@ -39,10 +40,9 @@ import {
   MAX_PACKET_SIZE_BYTES,
   MIN_PACKET_BUDGET_BYTES,
   type Tuning,
-} from '../contract/tuning.ts'
-import { completeTuning, type WithTuningOverrides } from '../contract/tuning-overrides.ts'
-import type { Routing } from '../dissemination/peer-selection.ts'
-import { WAITING_PACKETS_LIMIT } from './driver.ts'
+  WAITING_PACKETS_LIMIT,
+} from '../types/tuning.ts'
+import { completeTuning, type WithTuningOverrides } from '../types/tuning-overrides.ts'
 import { checkTags, hasTags, ownMeta, tagsInMeta } from './member-tags.ts'
 import { defaultName, type NodeSystem, nodeSystem } from './system.ts'
 

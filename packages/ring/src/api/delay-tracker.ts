@@ -5,7 +5,7 @@
 import type { HistogramCounts, KvStore, UnixMs } from '@hearsay/kv'
 import type { Given, ProblemLogger, System } from '@hearsay/runtime'
 import { type Checks, hexDigits, number, pause, stringOf } from '@hearsay/runtime/internal'
-import { type Beacons, beacon, DELAY_TRACKER_KEY, propagationDelayTracker } from '../instances/other-dskit-values.ts'
+import { type Beacons, beacon, DELAY_TRACKER_KEY, propagationDelayTracker } from '../mimir/beacons.ts'
 
 /** The local member, which publishes and measures beacons. */
 interface TrackerHost {

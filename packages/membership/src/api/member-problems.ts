@@ -1,9 +1,10 @@
 /** Collects the problems that `Memberlist.problems` reports, from the effects of the state machine. */
-import type { MemberEvent } from '../contract/members.ts'
-import { type MemberProblem, nameInUse } from '../contract/problems.ts'
-import type { MemberlistSettings } from '../io/options.ts'
+
 import type { EffectOf } from '../io/streams.ts'
 import type { Machine } from '../machine/machine.ts'
+import type { MemberlistSettings } from '../options/options.ts'
+import type { MemberEvent } from '../types/members.ts'
+import { type MemberProblem, nameInUse } from '../types/problems.ts'
 import { AdvertisedAddress } from './advertised-address.ts'
 import { declinedProblem, Isolation } from './split-diagnostics.ts'
 

@@ -4,7 +4,7 @@ import { randomFillSync } from 'node:crypto'
 import { hostname, networkInterfaces } from 'node:os'
 import type { System } from '@hearsay/runtime'
 import { hasMethods, hexDigits, listInterfaces, nodeClock } from '@hearsay/runtime/internal'
-import { nameResolver, type Resolver } from './names/system.ts'
+import { nameResolver, type Resolver } from '../dns/system.ts'
 
 /** The process facilities that a member depends on. Simulations supply their own implementation. */
 export interface NodeSystem extends System {

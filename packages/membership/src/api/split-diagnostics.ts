@@ -1,9 +1,9 @@
 /** Describes splits of a dskit cluster that need an operator's attention. */
 import type { ProblemLogger } from '@hearsay/runtime'
 import type { Timers } from '@hearsay/runtime/internal'
-import type { MemberEvent, PeerTable } from '../contract/members.ts'
-import type { MemberProblem } from '../contract/problems.ts'
 import type { DeclinedRejoin } from '../sync/dskit-groups.ts'
+import type { MemberEvent, PeerTable } from '../types/members.ts'
+import type { MemberProblem } from '../types/problems.ts'
 
 /** Time from the failure of the last peer until a member reports that it is cut off. */
 const ISOLATED_AFTER_MS = 120_000

@@ -2,7 +2,7 @@
 import type { ProblemLogger } from '@hearsay/runtime'
 import { MAX_FRAME_BYTES } from '@hearsay/wire/internal'
 import { MAX_BURST_BYTES } from '../dissemination/outbox.ts'
-import type { MemberlistSettings } from '../io/options.ts'
+import type { MemberlistSettings } from '../options/options.ts'
 
 /** Space reserved for the member list in an encrypted push/pull state. Each member takes about 150 bytes. */
 const MEMBERS_BYTES = 1024 * 1024

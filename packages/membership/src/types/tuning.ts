@@ -234,3 +234,5 @@ export const MAX_INCARNATION = 2 ** 32 - 2
 
 /** Peer count up to which a probe round has one interval per peer. */
 export const MAX_WHOLE_ROUND = 64
+/** Default size of the inbound packet queue. When it is full, new packets are dropped. */
+export const WAITING_PACKETS_LIMIT = 4096

@@ -3,11 +3,11 @@
 import type { Memberlist, MemberProblem } from '@hearsay/membership'
 import { type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
 import { ListenerList, shown, stackOf } from '@hearsay/runtime/internal'
-import type { GapEvent, RejoinEvent } from '../calls/call-types.ts'
-import type { MessagingCore } from '../calls/core.ts'
-import type { UnfinishedCalls } from '../calls/handlers.ts'
-import type { CoreOptions, StalledConsumer } from '../calls/options.ts'
 import type { BrokenLink } from '../telemetry/metrics.ts'
+import type { GapEvent, RejoinEvent } from './call-types.ts'
+import type { MessagingCore } from './core.ts'
+import type { UnfinishedCalls } from './handlers.ts'
+import type { CoreOptions, StalledConsumer } from './options.ts'
 
 /** The events about delivery, by name. */
 export interface DeliveryEvents {

@@ -6,14 +6,6 @@ import { droppable, hasMethods, pause, uuid } from '@hearsay/runtime/internal'
 import type { Listening, PortRange } from '@hearsay/transport'
 import { type Encryption, type Keyring, parseAddress } from '@hearsay/wire'
 import { MAX_STREAM_USER_BYTES, mappedIp } from '@hearsay/wire/internal'
-import type { BroadcastEnd } from '../contract/broadcast.ts'
-import { clockIncarnation } from '../contract/clock-incarnation.ts'
-import type { Effect, Input, JoinCommand, SeedOutcome } from '../contract/inputs-effects.ts'
-import type { Member } from '../contract/members.ts'
-import type { Parts } from '../contract/parts.ts'
-import { extendsHeardSuspicions } from '../contract/policy.ts'
-import type { MemberProblem } from '../contract/problems.ts'
-import { MAX_PING_PAYLOAD_BYTES } from '../contract/tuning.ts'
 import { closed, MemberlistError, notStarted } from '../errors.ts'
 import {
   assertDelegate,
@@ -34,17 +26,30 @@ import { EventListeners, type Events, type Message } from '../io/events.ts'
 import { IncarnationKeeper } from '../io/incarnation.ts'
 import { LinkHints, type LinkMonitor } from '../io/link-hints.ts'
 import { livePeerAt, solePeerAt } from '../io/live-peers.ts'
-import type { TaggedMember, TaggedMemberEvent } from '../io/member-tags.ts'
 import { MergeDecisions } from '../io/merge-decisions.ts'
 import { Counters, type MemberlistMetrics } from '../io/metrics.ts'
 import { Network } from '../io/network.ts'
-import { checkOptions, MemberlistConfigError, type MemberlistInit, type MemberlistSettings } from '../io/options.ts'
 import type { StateTransferStatus } from '../io/state-transfers.ts'
 import { Machine } from '../machine/machine.ts'
+import type { TaggedMember, TaggedMemberEvent } from '../options/member-tags.ts'
+import {
+  checkOptions,
+  MemberlistConfigError,
+  type MemberlistInit,
+  type MemberlistSettings,
+} from '../options/options.ts'
 import type { JoinResult } from '../seeds/join-seeds.ts'
 import { invalidSeeds } from '../seeds/resolve-seed.ts'
 import { Seeds } from '../seeds/seeds.ts'
 import { ownEndpoints } from '../status/local-member.ts'
+import type { BroadcastEnd } from '../types/broadcast.ts'
+import { clockIncarnation } from '../types/clock-incarnation.ts'
+import type { Effect, Input, JoinCommand, SeedOutcome } from '../types/inputs-effects.ts'
+import type { Member } from '../types/members.ts'
+import type { Parts } from '../types/parts.ts'
+import { extendsHeardSuspicions } from '../types/policy.ts'
+import type { MemberProblem } from '../types/problems.ts'
+import { MAX_PING_PAYLOAD_BYTES } from '../types/tuning.ts'
 import {
   assertHooks,
   assertKnownOptions,
