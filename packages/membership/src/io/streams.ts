@@ -163,9 +163,14 @@ export class Streams {
     return [...this.#joins].some(({ peer, isLarge }) => peer === address && isLarge)
   }
 
+  /** Whether an address has accepted the connection of a join that is still in flight. */
+  isJoining(address: string): boolean {
+    return [...this.#joins].some(({ peer }) => peer === address)
+  }
+
   /** Whether an address is being dialled, and has accepted no connection of a join. */
   isDialling(address: string): boolean {
-    return [...this.#dials.values()].includes(address) && ![...this.#joins].some(({ peer }) => peer === address)
+    return [...this.#dials.values()].includes(address) && !this.isJoining(address)
   }
 
   /** Dials, sends the request, and reads the reply if one is expected. */

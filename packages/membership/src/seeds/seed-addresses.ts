@@ -16,6 +16,7 @@ export interface RetryingMember {
   /** `tuning.rejoin.intervalMs`. 0 disables retries. */
   readonly intervalMs: number
   random(): number
+  isJoining(address: string): boolean
   /** Submits a join with the purpose `retry`. */
   retry(address: string, history: SeedHistory, onOutcome: (outcome: SeedOutcome) => void): void
 }
@@ -177,7 +178,8 @@ export class SeedAddresses {
 
   #retry(seed: SeedAddress, now: number): void {
     const { phase } = seed
-    if (phase.isInFlight) return
+    // A second join would only copy the same state again.
+    if (phase.isInFlight || this.#member.isJoining(seed.address)) return
     phase.isInFlight = true
     // A seed still answers for a moment after it has announced its leave, and its successor must be found promptly.
     const mayBeLeaving = seed.name !== undefined && now - phase.sinceMs < LEAVING_MS

@@ -25,7 +25,7 @@ type JoinReason = Pick<JoinCommand, 'purpose' | 'history'>
 export interface ListeningMember {
   readonly machine: Machine
   readonly listening: Listening
-  readonly streams: Pick<Streams, 'isDialling' | 'isTransferringState'>
+  readonly streams: Pick<Streams, 'isDialling' | 'isJoining' | 'isTransferringState'>
   readonly admission: Admission
   readonly counters: Counters
   input(input: Input): void
@@ -82,6 +82,7 @@ export class SeedContacts {
       table: machine.table,
       intervalMs,
       random,
+      isJoining: (to) => member.streams.isJoining(to),
       retry: (to, history, onOutcome) =>
         void member
           .join(to, undefined, { purpose: 'retry', history })
