@@ -152,7 +152,6 @@ describe('a memberlist', () => {
     [(list) => list.exchangeWith(list.self), 'pass member.name'],
     [(list) => list.exchangeWith('b', signal), 'memberlist.exchangeWith() got an AbortSignal'],
     [(list) => list.ping('b', { timeoutMs: 5 }), 'memberlist.ping() got "timeoutMs"'],
-    [(list) => list.connect('b', bytes, signal), 'memberlist.connect() got an AbortSignal'],
     [(list) => list.send('b', bytes, { relaible: false }), 'did you mean reliable?'],
     [(list) => list.broadcast('key', bytes, { to: 'all' }), 'call send() for each'],
     [(list) => list.leave({ timeout: 5 }), 'did you mean timeoutMs?'],

@@ -12,7 +12,7 @@ it('stops waiting for an unknown member on close, and keeps no timer', async () 
   const messaging = { handleSystem: vi.fn(), isClosed: false }
   const skipped = vi.fn()
   const announcements = new Announcements({
-    memberlist: Object.assign(new EventEmitter(), { member: () => undefined, members: () => [] }),
+    memberlist: Object.assign(new EventEmitter(), { member: () => undefined, members: () => [], seeds: {} }),
     messaging,
     system: { now: () => 60_000, arm },
     presences: { announced: () => false },
