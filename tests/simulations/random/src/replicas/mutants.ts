@@ -105,7 +105,7 @@ export const ringMutants: readonly TestedMutant[] = [
     at: 'majority-decides',
     change: code('answers.length > 0'),
     file: RACES,
-    title: 'a minority cannot change the layout, and so undo a move of the majority',
+    title: 'a minority cannot begin a move',
   },
   {
     name: 'second founding',

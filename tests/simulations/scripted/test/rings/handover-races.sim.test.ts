@@ -223,18 +223,13 @@ it('a move does not end while a quorum of the old replicas could still answer re
   expect(await cluster.finish(Promise.all(keys.map(read)))).toEqual(keys.map((key) => cluster.ledger.get(key) ?? 0))
 })
 
-it('a minority cannot change the layout, and so undo a move of the majority', async () => {
-  const { cluster, stores } = await filled(FIVE, () => ({ keepOnLeave: true }))
-  const [a, ...others] = stores
-  let batchCount = 0
-  const f = await cluster.finish(cluster.open('f', { hooks: { write: () => void batchCount++ } }))
-  cluster.isolate(a, [cluster.gateway, f, ...others])
-  await cluster.wait(40_000)
-  await cluster.finish(Promise.all([a.ring.leave({ keepEntry: false }).catch(() => {}), f.join()]))
-  batchCount = 0
-  cluster.network.heal()
-  await cluster.wait(40_000)
-  expect(batchCount, 'batches of a second join').toBe(0)
+it('a minority cannot begin a move', async () => {
+  const { cluster, stores } = await filled(FIVE)
+  const [a, b, ...others] = stores
+  for (const store of [a, b]) cluster.isolate(store, [cluster.gateway, ...others])
+  void a.ring.leave().catch(() => {})
+  await cluster.wait(100)
+  expect(await cluster.finish(b.ring.moveStatus())).not.toHaveProperty('move')
 })
 
 describe('an instance that lacks data', () => {
