@@ -24,7 +24,7 @@ import { Callbacks } from './callbacks.ts'
 import { ConnectionsDriver } from './connections-driver.ts'
 import { serveDisplacedMembers } from './displaced-members.ts'
 import { Drain } from './drain.ts'
-import { Handlers, type RequestBody, type RequestHandler, type UnfinishedCalls } from './handlers.ts'
+import { Handlers, type HandlersHost, type RequestBody, type RequestHandler, type UnfinishedCalls } from './handlers.ts'
 import { LocalTurns } from './local-turns.ts'
 import { MessageCall } from './message-call.ts'
 import type { Broadcast, ClocksPort, CoreOptions, StalledConsumer, StorePort, TopicsPort } from './options.ts'
@@ -56,7 +56,7 @@ export class MessagingCore {
   /** Whether this member owns the key of a ring's request. A node sets it; without rings, every request is handled. */
   ownsKey: (key: RingTarget) => boolean = () => true
   /** @internal See `HandlersHost.handling`. */
-  handling: (key: RingTarget, handler: Promise<unknown> | undefined) => void = () => {}
+  handling: HandlersHost<never>['handling'] = () => {}
   /** @internal Called when a message's call resolves without an acknowledgement. A node sets it. */
   onReleased: (member: string) => void = () => {}
   readonly #host: MessagingHost
@@ -129,7 +129,7 @@ export class MessagingCore {
       finished: () => this.#receiver.resume(),
       refusesRequests: () => this.drain.refusesRequests,
       ownsKey: (key) => callbacks.guard(() => this.ownsKey(key)) === true,
-      handling: (key, handler) => this.handling(key, handler),
+      handling: (key, handler, request) => this.handling(key, handler, request),
     })
     this.#handlers = handlers
     const shared = { name, system, counters, driver, handlers, localTurns: this.#localTurns }

@@ -69,6 +69,7 @@ export class Answering implements RequestContext {
   readonly #ringTarget: RingTarget | undefined
   #abort: AbortController | undefined
   #isAborted = false
+  #isRevoked = false
 
   constructor(from: string, headers?: RequestHeaders, sender?: object, isNotification = false, ringKey?: RingKey) {
     const addressed = headers && splitInstance(headers.values, from)
@@ -104,6 +105,15 @@ export class Answering implements RequestContext {
     this.#abort ??= new AbortController()
     if (this.#isAborted) this.#abort.abort()
     return this.#abort.signal
+  }
+
+  get isRevoked(): boolean {
+    return this.#isRevoked
+  }
+
+  /** Makes the request fail even if its handler succeeds. */
+  revoke(): void {
+    this.#isRevoked = true
   }
 
   abort(): void {
@@ -143,7 +153,7 @@ export interface HandlersHost<Source> {
   refusesRequests(): boolean
   ownsKey(key: RingTarget): boolean
   /** Called when a handler has started for a key or an instance, with its promise unless it has finished too. */
-  handling(key: RingTarget, handler: Promise<unknown> | undefined): void
+  handling(key: RingTarget, handler: Promise<unknown> | undefined, request: Pick<Answering, 'revoke'>): void
   readonly counters: Pick<Counters, 'drop' | 'handled'>
   readonly clock: BatchClock
 }
@@ -295,13 +305,13 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
       const answer = detached(registered.handler, body, context)
       const { ringTarget } = context
       if (!isThenable(answer)) {
-        if (ringTarget) this.#host.handling(ringTarget, undefined)
+        if (ringTarget) this.#host.handling(ringTarget, undefined, context)
         return this.#checked(call, answer)
       }
       clock.invalidate()
       const sizeBytes = CALL_BYTES + body.bytes.length + context.headersBytes
       const outcome = this.awaitHearsayHandler(call, registered, answer, sizeBytes)
-      if (ringTarget) this.#host.handling(ringTarget, outcome)
+      if (ringTarget) this.#host.handling(ringTarget, outcome, context)
       return outcome
     } catch (error) {
       return this.#threw(call, error)
@@ -325,7 +335,9 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
     registered.sizeBytes += sizeBytes
     this.#sizeBytes += sizeBytes
     try {
-      return this.#checked(call, await answer)
+      const body = await answer
+      if (!call.context.isRevoked) return this.#checked(call, body)
+      return this.#refuse(call, 'HANDLER_FAILED', 'the handler took so long that its keys were copied without it')
     } catch (error) {
       return this.#threw(call, error)
     } finally {

@@ -1,6 +1,6 @@
 /** Connects the moves of a member's rings to its memberlist and its messaging. */
 import type { ProblemLogger } from '@hearsay/runtime'
-import { runsHearsay, startedAtMs } from '@hearsay/runtime/internal'
+import { runsHearsay } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import type { MemberDeathWatch, WatchDeathsOptions } from '../members/watch-deaths.ts'
 import type { MovesHost } from '../moves/link.ts'
@@ -14,13 +14,19 @@ import type { Ring } from './ring.ts'
 /** Maximum number of rings for which a member answers without having opened them. */
 export const MAX_WITNESSED_RINGS = 1024
 
-/** The time in which a running cluster finds a seed that has restarted. Its members dial it about every 2 s. */
-const FOUND_WITHIN_MS = 3000
+/**
+ * The time in which a running cluster finds a seed that has restarted. Its members dial it every 2 s, but a dial to a
+ * host that was down takes 10 s to fail. On loopback, a dial fails at once.
+ */
+const FOUND_WITHIN_MS = 12_000
+const FOUND_ON_LOOPBACK_MS = 3000
+const LOOPBACK = /^(127\.|\[::1\])/
 
 export interface MemberMovesOptions {
   /** Whether all members run in this process, as in samples and tests. */
   readonly isInProcess: boolean
   readonly memberlist: WatchDeathsOptions['memberlist'] & {
+    readonly address: string
     reportMoves(report: () => string): void
     readonly seeds: { readonly areAllOthers: boolean }
     readonly hasMerged: boolean
@@ -83,12 +89,9 @@ export class MemberMoves {
           .sort((a, b) => a.incarnation - b.incarnation || (a.name < b.name ? -1 : 1))
           .map(({ name }) => name),
       isUnjoined: () => memberlist.seeds.areAllOthers && !memberlist.hasMerged,
-      isNewCluster: () => {
-        if (this.#options.isInProcess || system.now() - this.#startMs >= FOUND_WITHIN_MS) return false
-        // An incarnation has the start time in whole seconds.
-        const latestMs = system.wallNow() - FOUND_WITHIN_MS - 1000
-        return !live().some(({ incarnation }) => (startedAtMs(incarnation) ?? latestMs) < latestMs)
-      },
+      isNew: () =>
+        !this.#options.isInProcess &&
+        system.now() - this.#startMs < (LOOPBACK.test(memberlist.address) ? FOUND_ON_LOOPBACK_MS : FOUND_WITHIN_MS),
       request: (member, body, time) => messaging.request(member, MOVES_REQUEST, body, time),
       watch: (onChange) => cluster.watch(key, onChange),
       removeEntry: (id) => reader.removeEntry(id),

@@ -75,7 +75,7 @@ type RequestOwner = (
 export interface RingMessaging {
   connectRings(
     ownsKey: (key: RequestKey) => boolean,
-    handling: (key: RequestKey, handler: Promise<unknown> | undefined) => void,
+    handling: (key: RequestKey, handler: Promise<unknown> | undefined, request: { revoke(): void }) => void,
   ): RequestOwner
   connectRingStreams(watchKey: (key: OwnerKey, moved: () => void) => () => void): RequestOwner
   captureBody(body: unknown): unknown
@@ -228,7 +228,7 @@ export class MemberRings {
     this.#captureBody = messaging.captureBody
     this.#requestOwner = messaging.connectRings(
       (key) => this.#ownedKeys.owns(key),
-      (key, handler) => 'instance' in key && this.#ownedKeys.holderOf(key)?.handling(handler),
+      (key, handler, request) => 'instance' in key && this.#ownedKeys.holderOf(key)?.handling(handler, request),
     )
     const movedKeys = new MovedKeys(this.#ownedKeys)
     this.#openStream = messaging.connectRingStreams((key, moved) => movedKeys.watch(key, moved))

@@ -116,6 +116,7 @@ export class Pull {
   /** The sources that are not running, have no data, or keep failing. */
   readonly #gone = new Set<string>()
   readonly #failingSinceMs = new Map<string, number>()
+  #readCount = 0
 
   constructor(link: RingLink, hooks: Handover, layout: Layout, id: string, signal: AbortSignal) {
     this.#link = link
@@ -123,6 +124,11 @@ export class Pull {
     this.#layout = layout
     this.#id = id
     this.#signal = signal
+  }
+
+  /** Whether a source is reading a batch, which {@link READ_TIMEOUT_MS} limits. */
+  get isReading(): boolean {
+    return this.#readCount > 0
   }
 
   /** Never rejects, and resolves only when no hook is running. */
@@ -166,9 +172,11 @@ export class Pull {
     const read = (bounds: number[] | null) =>
       droppable(link.call(source, 'read', { cursor, bounds }, this.#layout, time))
     for (let next = read([...rangesOfGroups(groups).bounds]); ; ) {
+      this.#readCount++
       const batch = await next.catch((error: unknown) =>
         codeOf(error) === 'INSTANCE_UNREACHABLE' ? 'empty' : undefined,
       )
+      this.#readCount--
       if (this.#signal.aborted) throw new Outdated()
       if (batch === undefined) return this.#failed(source)
       if (batch === 'empty') return void this.#gone.add(source)

@@ -25,7 +25,7 @@ export class Witness {
       this.#consent = isRelease ? undefined : { founder, untilMs: now + CONSENT_MS }
     const { layout } = link
     const isInUse = layout?.seats.some(({ id }) => link.routeTo(id)) || (layout && link.holdersOf(layout.lineage)[0])
-    return { founder: this.#consent?.founder ?? null, layout: isInUse ? layout! : null }
+    return { founder: this.#consent?.founder ?? null, layout: isInUse ? layout! : null, isNew: link.host.isNew() }
   }
 }
 
@@ -50,6 +50,7 @@ export async function found(
   link: RingLink,
   seats: readonly Omit<Seat, 'since' | 'isLacking'>[],
   settings: Pick<Layout, 'replicationFactor' | 'zoneAwareness'>,
+  hasData: boolean,
   adopt: (layout: Layout) => void,
 ): Promise<void> {
   const { host } = link
@@ -58,6 +59,8 @@ export async function found(
   const witnesses = [...new Set([host.name, ...host.members().slice(0, WITNESS_COUNT)])].sort()
   const asked: string[] = []
   let hasConsent = true
+  // Seeds that restart together know only each other, and would answer reads from an empty ring.
+  let mayBeFound = !hasData
   for (const member of witnesses) {
     asked.push(member)
     const answer = await link.callMember(member, 'found', { ...founder, isRelease: false }).catch(codeOf)
@@ -68,7 +71,9 @@ export async function found(
     if (link.layout) await giveUpIfUnused(link, link.layout)
     hasConsent = typeof answer === 'object' && answer.founder?.id === founder.id && link.layout === undefined
     if (!hasConsent) break
+    mayBeFound &&= typeof answer === 'object' && answer.isNew
   }
+  hasConsent &&= !mayBeFound
   if (hasConsent) {
     const lineage = Math.floor(host.system.wallNow()) * LINEAGES_PER_MS + (link.randomId() % LINEAGES_PER_MS)
     const filled = seats.map((seat) => ({ ...seat, since: 0, isLacking: false }))

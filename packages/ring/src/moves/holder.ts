@@ -20,6 +20,11 @@ const PULL_WAIT_MS = 250
 /** The age from which a handler counts as hung. Its request has timed out, unless that has a longer limit. */
 const HUNG_HANDLER_MS = 30_000
 
+interface Revocable {
+  /** Makes the request fail even if its handler succeeds. */
+  revoke(): void
+}
+
 type Calls = { [Op in keyof InstanceCalls]: (args: InstanceCalls[Op][0]) => Promise<InstanceCalls[Op][1]> }
 
 export class Holder {
@@ -40,7 +45,7 @@ export class Holder {
   readonly #onClosed: () => void
   #unsubscribe: (() => void) | undefined
   /** The handlers that are running, with their start times, oldest first. */
-  readonly #running = new Map<Promise<unknown>, number>()
+  readonly #running = new Map<Promise<unknown>, { readonly startMs: number; readonly request: Revocable }>()
   /** Aborts when the layout changes. */
   #epoch = new AbortController()
   #pull: { readonly pull: Pull; readonly absent: string; readonly outcome: Promise<PullOutcome> } | undefined
@@ -103,10 +108,10 @@ export class Holder {
   }
 
   /** Called for each admitted request, with its handler's promise if that is asynchronous. */
-  handling(handler: Promise<unknown> | undefined): void {
+  handling(handler: Promise<unknown> | undefined, request: Revocable): void {
     this.hasServed = true
     if (handler === undefined) return
-    this.#running.set(handler, this.#link.host.system.now())
+    this.#running.set(handler, { startMs: this.#link.host.system.now(), request })
     void handler.then(() => this.#running.delete(handler))
   }
 
@@ -214,21 +219,15 @@ export class Holder {
     return result
   }
 
-  /** Waits for the handlers that are running now. Resolves with false if one of them hangs. */
-  async #awaitHandlers(): Promise<boolean> {
+  /** Waits for the handlers that are running now. One that hangs is never acknowledged, so no write depends on it. */
+  async #awaitHandlers(): Promise<void> {
     const { system } = this.#link.host
-    let haveEnded = true
-    for (const [handler, startMs] of [...this.#running]) {
+    for (const [handler, { startMs, request }] of [...this.#running]) {
       const limit = new TimeLimit(system, startMs + HUNG_HANDLER_MS - system.now())
-      if (this.#running.has(handler) && !(await limit.allows(handler))) haveEnded = false
+      if (!this.#running.has(handler) || (await limit.allows(handler))) continue
+      request.revoke()
+      this.#running.delete(handler)
     }
-    return haveEnded
-  }
-
-  /** If it rejects, the reader copies from the other replicas, as if this one were stopped. */
-  async #beginRead(): Promise<void> {
-    const [haveEnded] = await Promise.all([this.#awaitHandlers(), this.save()])
-    if (!haveEnded) throw new RingError('MOVE_FAILED', `a request handler of ${this.id} hangs`)
   }
 
   async #copyAll(pull: Pull, layout: Layout, absent: readonly string[]): Promise<PullOutcome> {
@@ -269,13 +268,13 @@ export class Holder {
       const isRunning = this.#link.pause(PULL_WAIT_MS, ended.signal).then((): PullOutcome => ({ outcome: 'running' }))
       const outcome = await Promise.race([this.#pull.outcome, isRunning]).finally(() => ended.abort())
       if (outcome.outcome === 'done') await this.save()
-      return { ...outcome, ...pull.progress, isInHook: this.#hooks.isWorking }
+      return { ...outcome, ...pull.progress, isInHook: this.#hooks.isWorking || pull.isReading }
     },
     read: async (request) => {
       if (this.#state === 'empty') return 'empty'
       if (this.#state === 'starting') throw new RingError('MOVE_FAILED', `${this.id} is starting`)
       // A write of an earlier layout is not sent to the reader, so it has to be among the items.
-      if (request.bounds) await this.#beginRead() // mutant: drain-source
+      if (request.bounds) await Promise.all([this.#awaitHandlers(), this.save()]) // mutant: drain-source
       return this.#cursors.read(request)
     },
     seal: async ({ isWhole }) => {

@@ -232,8 +232,6 @@ export class MovingInstance {
     const { isUnplaced } = holder.record
     const obstacles = obstaclesToFounding(link, holder.id, isUnplaced)
     if (obstacles.length > 0 || link.host.isUnjoined()) return obstacles // mutant: no-second-founding
-    // Seeds that restart together know only each other, and would answer reads from an empty ring.
-    if (!isUnplaced && link.host.isNewCluster()) return []
     const earlier = link.host
       .view()
       .instances.filter(({ id, versions }) => id !== holder.id && handoverIn(versions) === UNPLACED)
@@ -244,7 +242,7 @@ export class MovingInstance {
         member: link.host.memberOf(entry) ?? '',
       }))
     const { replicationFactor, zoneAwareness } = this.#settings
-    await found(link, [this.#ownSeat(), ...earlier], { replicationFactor, zoneAwareness }, (layout) => {
+    await found(link, [this.#ownSeat(), ...earlier], { replicationFactor, zoneAwareness }, isUnplaced, (layout) => {
       holder.record.filled = { lineage: layout.lineage, since: 0 }
       holder.isChecked = true
       link.set(layout)

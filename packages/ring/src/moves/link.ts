@@ -33,8 +33,8 @@ export interface MovesHost {
   members(): readonly string[]
   /** Whether this member has seeds, is not one of them, and has never been in a cluster. */
   isUnjoined(): boolean
-  /** Whether all known members have just started, so that an existing cluster may not have found them yet. */
-  isNewCluster(): boolean
+  /** Whether this member has just started, so that a running cluster may not have found it yet. */
+  isNew(): boolean
   request(member: string, body: unknown, time: RequestTime): Promise<unknown>
   /** Calls `onChange` when the entries change, or a member dies. Returns a function that unsubscribes. */
   watch(onChange: () => void): () => void

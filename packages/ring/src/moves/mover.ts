@@ -218,7 +218,8 @@ class Mover {
       this.#assertMayGoOn()
       const status = await link.call(id, 'pull', { absent }, layout).catch((error: unknown) => {
         if (error instanceof Outdated) throw error
-        return codeOf(error) === 'INSTANCE_UNREACHABLE' ? 'stopped' : 'silent'
+        // One that cannot save its record refills later, like one that is stopped.
+        return codeOf(error) === 'INSTANCE_UNREACHABLE' || codeOf(error) === 'HANDLER_FAILED' ? 'stopped' : 'silent'
       })
       if (status === 'stopped') return false
       if (status === 'silent') {
@@ -284,7 +285,7 @@ class Mover {
     const missing = this.#blocked.missing.slice(0, MAX_NAMED).join(', ')
     throw this.#error(
       'MOVE_BLOCKED',
-      `it needs instances that are stopped, unreachable or empty (${missing}). Start them, or give up their data with ring.forget(id, { acceptLoss: true })`,
+      `it needs instances that are stopped, unreachable, empty or unable to write their dataDir (${missing}). Repair them, or give up their data with ring.forget(id, { acceptLoss: true })`,
     )
   }
 

@@ -60,5 +60,7 @@ export function missingTargets(placement: Placement, absent: readonly string[]):
 export function missingSources({ group, target, preferred, others, neededCount }: Copy, isUp: (id: string) => boolean) {
   const available = others.filter(isUp)
   if ((preferred !== undefined && isUp(preferred)) || available.length >= neededCount) return []
-  return group.current.filter((id) => id !== target && !available.includes(id))
+  // An instance that spreads its data need not be a replica of the group.
+  const sources = new Set(preferred === undefined ? group.current : [preferred, ...group.current])
+  return [...sources].filter((id) => id !== target && !available.includes(id))
 }

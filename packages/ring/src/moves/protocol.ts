@@ -82,7 +82,7 @@ export interface MemberCalls {
   /** Asks for the right to found the ring, or gives it up. Returns who has it, and the member's layout. */
   found: [
     Founder & { readonly isRelease: boolean; readonly layout?: Layout | null },
-    { readonly founder: Founder | null; readonly layout: Layout | null },
+    { readonly founder: Founder | null; readonly layout: Layout | null; readonly isNew: boolean },
   ]
 }
 

@@ -28,12 +28,15 @@ async function filled(names: readonly string[], options?: Parameters<ReplicatedS
 }
 
 describe('new instances that know only each other', () => {
-  it('found no second ring if they are seeds that have restarted', async () => {
+  it.each(['restarted', 'rebooted', 'a wrong clock'])('found no second ring if they are seeds: %s', async (how) => {
     const { cluster, stores, readThrough, seededBy } = await filled(FOUR)
     const node = seededBy('a', 'b')
     for (const store of stores.slice(2)) await cluster.finish(store.node.join(node.join))
     await cluster.finish(Promise.all(stores.slice(0, 2).map((store) => store.node.leave())))
-    await cluster.wait(20_000)
+    if (how === 'rebooted') for (const seed of stores.slice(0, 2)) cluster.isolate(seed, stores.slice(2))
+    if (how === 'a wrong clock') cluster.hostOf(stores[1]).jumpClock(-60_000)
+    await cluster.wait(14_000)
+    cluster.network.heal()
     const [a] = await cluster.add(['a', 'b'], () => ({ node }))
     expect(await readThrough(a!)).toEqual(new Set(['fresh']))
   })
@@ -115,17 +118,38 @@ describe('a move succeeds', () => {
     expect(await cluster.staleKeys()).toEqual([])
   })
 
-  it('although a handler of a source hangs', async () => {
+  it('although a request hangs on all replicas, which is then never acknowledged', async () => {
     const { cluster, stores } = await filled(FOUR)
     const hang = { ...put, name: 'hang' }
-    stores[0].node.rpc(hang).handle(() => new Promise(() => {}))
-    cluster.ring
+    const resumes: (() => void)[] = []
+    for (const { node } of stores) node.rpc(hang).handle(() => new Promise<void>((resolve) => resumes.push(resolve)))
+    const outcome = cluster.ring
       .rpc(hang)
-      .instance('a', { key: 'key', version: 0 })
-      .catch(() => {})
-    await cluster.wait(60_000)
-    await cluster.add(['e'])
+      .quorum('key', { key: 'key', version: 1 }, { timeoutMs: 600_000 })
+      .catch(({ code }) => code)
+    await cluster.wait(1000)
     await cluster.finish(stores[0].ring.leave())
+    await cluster.add(['e', 'f'])
+    for (const resume of resumes) resume()
+    expect([await cluster.finish(outcome), await cluster.staleKeys()]).toEqual(['NO_QUORUM', []])
+  })
+
+  it('although `read` takes 50 ms for each item', async () => {
+    const data = new Map<string, Item>()
+    const hooks = {
+      async *read(ranges: { includes(key: string): boolean }) {
+        for (const item of data.values()) if (ranges.includes(item.key)) yield sleep(50).then(() => item)
+      },
+    }
+    const { cluster, stores, sleep } = await filled(FOUR, (name) => (name === 'a' ? { data, hooks } : {}), 2000)
+    await cluster.finish(stores[0].ring.leave())
+    expect(await cluster.staleKeys()).toEqual([])
+  })
+
+  it("although a successor's disk is full", async () => {
+    const { cluster, stores } = await filled([...FOUR, 'e'], () => ({ keepOnLeave: true }))
+    cluster.hostOf(stores[0]).failDisk('full')
+    await cluster.finish(stores[1].ring.leave({ keepEntry: false }))
     expect(await cluster.staleKeys()).toEqual([])
   })
 
