@@ -156,3 +156,41 @@ it('a directory that was opened before its member was known saves nothing of a f
   await expect(memberlist.start()).rejects.toMatchObject(foreign('staging'))
   expect((await node(path, { label: 'staging' })).kv.keys()).toEqual(['staging'])
 })
+
+it('a start with a mistyped key leaves the directory free, although it has joined a ring and published', async () => {
+  const [dataDir, transport] = [await directory(), memoryNetwork()]
+  const { address } = await start({ name: 'seed', transport, encryptionKeys: first })
+  const startWith = (encryptionKeys: string) =>
+    start({ name: 'a', transport, dataDir, encryptionKeys, join: [address] })
+  const mistyped = await startWith(other)
+  await mistyped.ring('workers').join()
+  await mistyped.publish('load', 1)
+  await mistyped.leave()
+  const member = await startWith(first)
+  await member.ring('workers').join()
+  await member.leave()
+  await expect(startWith(other)).rejects.toMatchObject(foreign('encryption keys'))
+})
+
+describe("a composed member's directory", () => {
+  async function run(path: string, label?: string): Promise<void> {
+    const memberlist = new Memberlist({ name: 'a', transport: memoryNetwork(), logger: false })
+    const store = new KvStore({ logger: false })
+    const dataDir = new DataDir({ path, name: 'a', store, label, logger: false })
+    replicate(store, { memberlist })
+    await Promise.all([dataDir.open(), memberlist.start()])
+    await store.update('key', register, (state) => state.set(1))
+    await memberlist.close()
+  }
+
+  it('can be opened during the start', async () => {
+    await expect(run(await directory())).resolves.toBeUndefined()
+  })
+
+  it('also compares a label of its own', async () => {
+    const path = await directory()
+    await run(path, 'staging')
+    await run(path, 'staging')
+    await expect(run(path, 'prod')).rejects.toMatchObject(foreign('the label "staging"'))
+  })
+})

@@ -17,8 +17,8 @@ export class ForeignDirectoryError extends Error {
 
 type Recorded = ClusterRecord | 'missing' | 'corrupt'
 
-const textOf = ({ label, keys, memberLabel }: ClusterRecord): string =>
-  `${JSON.stringify({ label, ...(keys.length > 0 && { keys }), memberLabel })}\n`
+const textOf = ({ label, keys, memberLabel, isUnused }: ClusterRecord): string =>
+  `${JSON.stringify({ label, ...(keys.length > 0 && { keys }), memberLabel, ...(isUnused && { isUnused }) })}\n`
 
 export class ClusterFile {
   readonly path: string
@@ -45,7 +45,9 @@ export class ClusterFile {
   /** Like {@link admit}, and then records the member's cluster. Requires the lock. */
   async adopt(): Promise<void> {
     const claim = this.#claim()
-    await this.#update(claim, await this.#admitted(claim))
+    const recorded = await this.#admitted(claim)
+    const isUnused = claim.isOfMember && !(await this.#holdsData(await this.#read()))
+    await this.#update({ ...claim.record(recorded), isUnused }, recorded)
     this.#hasAdmittedMember = claim.isOfMember
   }
 
@@ -59,12 +61,12 @@ export class ClusterFile {
     const claim = this.#claim()
     const recorded = await this.#read()
     if (typeof recorded !== 'object') {
-      await this.#save(claim.record(this.#own))
+      await this.#save({ ...claim.record(this.#own), isUnused: false })
       return 'repaired'
     }
     const isOwn = this.#own !== undefined && textOf(recorded) === textOf(this.#own)
     if (!isOwn && claim.objection(recorded, false)) return 'foreign'
-    await this.#update(claim, recorded)
+    await this.#update({ ...claim.record(recorded), isUnused: recorded.isUnused && !claim.mayHaveData }, recorded)
     return 'intact'
   }
 
@@ -75,12 +77,15 @@ export class ClusterFile {
     const problem =
       recorded === 'corrupt' ? 'has a corrupt record of its cluster' : objection(recorded, isLabelChanging)
     if (problem === undefined) return recorded as ClusterRecord
-    if (await holdsData(this.#disk, this.#directory)) throw this.#foreign(problem)
+    if (await this.#holdsData(recorded)) throw this.#foreign(problem)
     return undefined
   }
 
-  async #update(claim: Claim, recorded: ClusterRecord | undefined): Promise<void> {
-    const record = claim.record(recorded)
+  #holdsData(recorded: Recorded): Promise<boolean> {
+    return holdsData(this.#disk, this.#directory, typeof recorded === 'object' && recorded.isUnused === true)
+  }
+
+  async #update(record: ClusterRecord, recorded: ClusterRecord | undefined): Promise<void> {
     if (recorded && textOf(recorded) === textOf(record)) this.#own = record
     else await this.#save(record)
   }
@@ -100,10 +105,10 @@ export class ClusterFile {
     try {
       const content = await readWithin(this.#disk, this.path, MAX_CLUSTER_FILE_BYTES)
       if (!content) return 'missing'
-      const { label, keys = [], memberLabel } = JSON.parse(decodeText(content)) as Record<string, unknown>
+      const { label, keys = [], memberLabel, isUnused } = JSON.parse(decodeText(content)) as Record<string, unknown>
       if (typeof label !== 'string' || !Array.isArray(keys)) return 'corrupt'
       if (memberLabel !== undefined && typeof memberLabel !== 'string') return 'corrupt'
-      return { label, keys: keys.map(String), memberLabel }
+      return { label, keys: keys.map(String), memberLabel, isUnused: isUnused === true }
     } catch (error) {
       // A TypeError means that the content is not text, or that the JSON is `null`.
       if (error instanceof SyntaxError || error instanceof TypeError || error instanceof TooLargeError) return 'corrupt'

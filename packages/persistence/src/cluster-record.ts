@@ -11,6 +11,8 @@ export interface ClusterRecord {
   readonly keys: readonly string[]
   /** The member's label. Without it, an empty `label` or `keys` may only mean that the writer did not know them. */
   readonly memberLabel?: string | undefined
+  /** Set while the saved store has only its member's own ring entries and published values. */
+  readonly isUnused?: boolean | undefined
 }
 
 /** The options of a `DataDir` that describe its cluster. */
@@ -24,6 +26,8 @@ export interface ClusterOptions {
 export interface Claim {
   readonly isOfMember: boolean
   readonly isLabelChanging: boolean
+  /** Whether the user may have stored data. */
+  readonly mayHaveData: boolean
   /** Returns why a directory with this record belongs to another cluster, if it does. */
   objection(recorded: ClusterRecord, mayChangeLabel: boolean): string | undefined
   /** Returns the record to keep in place of one without an objection. */
@@ -35,20 +39,24 @@ export function memberClaim(member: StoreMember, options: ClusterOptions): Claim
   // A member that sends plaintext despite its keys is turning encryption on or off, so they do not identify its
   // cluster.
   const keys = encryption.verifyOutgoing === false ? undefined : encryption.keyring.fingerprints()
+  // The directory's own label also applies, if it has another than its member.
+  const own = options.label ?? label
   const statesLabel = (recorded: ClusterRecord | undefined): boolean =>
     isPartOfNode || options.label !== undefined || Boolean(recorded?.label)
   return {
     isOfMember: true,
+    mayHaveData: member.mayHaveData(),
     isLabelChanging: labelMode === 'ignore',
     objection(recorded, mayChangeLabel) {
-      const recordedLabel = recorded.memberLabel ?? (statesLabel(recorded) ? recorded.label : label)
+      const recordedLabel = recorded.memberLabel ?? (statesLabel(recorded) && own === label ? recorded.label : label)
       if (recordedLabel !== label && !mayChangeLabel) return otherLabel(recordedLabel, label)
+      if (own !== label && recorded.label !== own && !mayChangeLabel) return otherLabel(recorded.label, own)
       if (recorded.keys.length > 0) return otherKeys(recorded, keys)
       const statesKeys = recorded.memberLabel !== undefined || isPartOfNode || options.keyFingerprints !== undefined
       if (!statesKeys || !keys?.length || encryption.verifyIncoming === false) return undefined
       return 'belongs to a cluster without encryption, but this member has encryption keys'
     },
-    record: (recorded) => ({ label: statesLabel(recorded) ? label : '', keys: keys ?? [], memberLabel: label }),
+    record: (recorded) => ({ label: statesLabel(recorded) ? own : '', keys: keys ?? [], memberLabel: label }),
   }
 }
 
@@ -57,6 +65,7 @@ export function optionsClaim({ label = '', labelMode, keyFingerprints }: Cluster
   const keys = keyFingerprints?.()
   return {
     isOfMember: false,
+    mayHaveData: true,
     isLabelChanging: labelMode === 'ignore',
     objection: (recorded, mayChangeLabel) =>
       recorded.label !== label && !mayChangeLabel ? otherLabel(recorded.label, label) : otherKeys(recorded, keys),

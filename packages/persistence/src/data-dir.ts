@@ -39,8 +39,8 @@ export interface DataDirOptions {
   /** The member's name, which is reported to another process that finds the directory locked. */
   readonly name: string
   /**
-   * The cluster's label, for a store that is not passed to `replicate`. The directory records it, and refuses another
-   * one. Default: none. A replicated store always has the label, label mode and keys of its `Memberlist`.
+   * A label that the directory records, so that it refuses another one. Default: none. A replicated store has the
+   * label, label mode and keys of its `Memberlist` in any case.
    */
   readonly label?: string | undefined
   /**
@@ -95,6 +95,8 @@ const checks: Checks<DataDirInit> = {
 const completeSystem = (system: DataDirInit['system']): PersistenceSystem =>
   system?.disk && system.processes ? (system as PersistenceSystem) : { ...nodeSystem, ...given(system ?? {}) }
 
+type Opened = Awaited<ReturnType<DataDir['open']>>
+
 /** A data directory that one member locks exclusively from {@link open} until {@link close}. */
 export class DataDir {
   /** The default `incarnationStore` of the `Memberlist` that replicates the store. */
@@ -111,6 +113,7 @@ export class DataDir {
   #takeover: Error | undefined
   #isOpen = false
   #opening: Promise<void> | undefined
+  #inFlight: Promise<Opened> | undefined
   #admitting: Promise<undefined> | undefined
   #closing: Promise<void> | undefined
 
@@ -155,7 +158,13 @@ export class DataDir {
    * replicated, `memberlist.start()` does this, and rejects with `DATA_DIR_IN_USE` if the lock is held, and with
    * `DATA_DIR_UNUSABLE` for a file system error.
    */
-  async open(): Promise<{ readonly ok: true } | { readonly ok: false; readonly holder: string }> {
+  open(): Promise<{ readonly ok: true } | { readonly ok: false; readonly holder: string }> {
+    // Shared, because the memberlist's start may open the directory at the same time as the application.
+    this.#inFlight ??= this.#open().finally(() => (this.#inFlight = undefined))
+    return this.#inFlight
+  }
+
+  async #open(): Promise<Opened> {
     // The first check leaves a foreign directory untouched. The second sees what the lock's last holder has recorded.
     await this.#cluster.admit()
     const holder = await this.#lock.take()
