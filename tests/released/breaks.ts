@@ -31,6 +31,7 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'kept-entries-need-a-data-dir' },
   { changeset: 'changes-state-their-keys' },
   { changeset: 'streams-replace-connect' },
+  { changeset: 'one-seed-joiner' },
   { changeset: 'invalid-seeds-fail-the-start' },
   { changeset: 'unset-variables-fail-the-start' },
   { changeset: 'directories-follow-their-member' },

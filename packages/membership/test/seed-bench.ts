@@ -16,6 +16,7 @@ export class SeedBench extends Bench {
       table: this.machine.table,
       intervalMs: options.tuning!.rejoin.intervalMs,
       random: options.random ?? seeded(5),
+      isJoining: () => false,
       retry: (address, history, onOutcome) => {
         const request = --this.#lastRequest
         this.#pending.set(request, onOutcome)

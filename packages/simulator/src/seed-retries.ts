@@ -25,6 +25,7 @@ export class SeedRetries {
       table: process.machine.table,
       intervalMs,
       random,
+      isJoining: () => false,
       retry: (address, history, onOutcome) => {
         const request = --this.#lastRequest
         this.#pending.set(request, onOutcome)

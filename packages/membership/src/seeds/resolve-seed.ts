@@ -1,5 +1,6 @@
 /** Parses seeds and resolves them to addresses. */
 
+import { isIPv6 } from 'node:net'
 import type { OptionProblem } from '@hearsay/runtime'
 import { messageOf, textProperty } from '@hearsay/runtime/internal'
 import { formatAddress, parseAddress } from '@hearsay/wire'
@@ -67,7 +68,8 @@ export interface ResolvedSeed {
 
 const SEVERAL_SEEDS = "a seed cannot contain a comma; list each seed separately, as in ['a:7946', 'b:7946']"
 
-const isInvalidHost = (host: string): boolean => /[\s/,]/.test(host)
+const isInvalidHost = (host: string): boolean =>
+  host.includes(':') ? !isIPv6(host) : !/^[\p{L}\p{M}\p{N}._-]+$/u.test(host)
 
 const kinds = ['dns', 'dnssrv', 'dnssrvnoa'] as const
 

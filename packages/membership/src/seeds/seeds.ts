@@ -161,8 +161,13 @@ export class Seeds {
     return this.#member.hasMerged && this.#contacts!.hasReached(seed)
   }
 
+  uses(plan: SeedPlan): boolean {
+    return this.#plan === plan
+  }
+
   /** Replaces the plan with that of a `SeedJoiner`. */
   use(plan: SeedPlan): void {
+    if (this.uses(plan)) return
     this.stop()
     this.#stopped = new AbortController()
     this.#hasJoiner = true

@@ -33,6 +33,7 @@ describe('Messaging', () => {
       'Messaging',
       'MessagingError',
       'defineRequest',
+      'defineStream',
       'defineTopic',
     ])
   })
@@ -114,6 +115,19 @@ describe('the start', () => {
     const answer = new Promise((resolve) => node.once('member', () => resolve(node.request('new', 'name'))))
     const started = memberlist.start({ join: [node.address] }).then(() => messaging.handle('name', () => 'new'))
     expect((await cluster.finish(Promise.all([answer, started])))[0]).toBe('new')
+  })
+
+  it('follows the joiner that it is given, which another one cannot stop', async () => {
+    const cluster = new Cluster()
+    const { node } = await cluster.start('node')
+    const { memberlist } = composed(cluster, 'a')
+    const join = new SeedJoiner(memberlist, { join: [node.address], requireJoin: true })
+    const other = new SeedJoiner(memberlist, { join: [() => []] })
+    const starting = memberlist.start({ join })
+    await cluster.until(() => join.status()[0] !== undefined && other.status().length === 0, 1000)
+    other.stop()
+    await cluster.finish(starting)
+    expect(join.status()).toEqual([{ seed: node.address, outcome: 'joined' }])
   })
 
   it('closes all parts if a required join fails', async () => {

@@ -39,6 +39,10 @@ describe.each(['createNode', 'a SeedJoiner', 'start({ join })'] as const)('%s', 
     ['a,b', 'cannot contain a comma'],
     ['a:7946,b:7946', 'cannot contain a comma'],
     ['http://host', 'is not a valid host'],
+    ['10.0.0.1:7946;10.0.0.3:7946', 'is not a valid host'],
+    ['tcp:host:7946', 'is not a valid host'],
+    ['["10.0.0.1:7946"]', 'is not a valid host'],
+    ['$SEEDS', 'is not a valid host'],
     ['host:79460', 'the port must be a number'],
   ])('rejects the seed %s, even beside a valid one', async (seed, reason) => {
     await expect(start(how, { join: ['10.0.0.2:7946', seed] })).rejects.toMatchObject(invalid(reason))
