@@ -166,7 +166,9 @@ export class MovingInstance {
       await this.#show(InstanceState.PENDING)
       await link.refresh()
       if (link.layout && (await this.#isAbandoned(link.layout))) link.set(undefined)
-      const obstacles = link.layout ? [] : await this.#found()
+      // The tombstone of an earlier process hides the entry and its tokens until the next heartbeat.
+      const hasTokens = this.#ownSeat().tokens.length > 0
+      const obstacles = link.layout || !hasTokens ? [] : await this.#found()
       if (link.layout && !this.hasKeys) await this.#fill(link.layout, signal)
       if (this.hasKeys) break
       if (link.host.system.now() > untilMs) throw this.#blocked(obstacles)
@@ -184,12 +186,14 @@ export class MovingInstance {
         `the ring ${link.key} has replicationFactor ${replicationFactor} and zoneAwareness ${zoneAwareness}. Share one defineRing() between all programs, and change its settings through a second ring`,
       )
     const kind = this.#kindAfterAbort()
+    const seat = { ...(kind === 'refill' ? holder.seat! : this.#ownSeat()), member: link.host.name }
+    if (seat.tokens.length === 0) return
     if (kind === 'join') await this.#removeDead(0, signal)
     const checkAtMs = link.host.system.now() + BUSY_MS
     await runMove(link, {
       kind,
       id: holder.id,
-      seat: { ...(kind === 'refill' ? holder.seat! : this.#ownSeat()), member: link.host.name },
+      seat,
       isNeeded: (layout) =>
         layout.lineage === lineage &&
         !holder.hasData &&
