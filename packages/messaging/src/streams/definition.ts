@@ -24,8 +24,8 @@ export interface StreamContext {
 }
 
 /**
- * Accepts a stream. If it throws or rejects, the stream is cut. When its promise resolves, a direction that it has not
- * used is closed, provided that it has finished the other.
+ * Accepts a stream. If it throws or rejects, the stream is cut. A direction that it does not use is closed once
+ * it has finished the other.
  */
 export type StreamHandler = (duplex: Duplex, context: StreamContext) => unknown
 

@@ -15,6 +15,10 @@ import { ReceiveWindow, SendWindow } from './windows.ts'
 const TURN_BYTES = 128 * 1024
 /** The default of Node.js 22. With the 16 KiB of Node.js 20, `pipe` would pause after every read of a socket. */
 const HIGH_WATER_BYTES = 64 * 1024
+/** How long a write to a peer that is gone waits for the reader, which may itself be waiting for that write. */
+const LAST_READ_MS = 1000
+/** How long a handler without a pending promise may take to begin its reply, after it has read everything. */
+const REPLY_TIMEOUT_MS = 60_000
 const noBytes = new Uint8Array(0)
 
 type Callback = (error?: Error | null) => void
@@ -66,14 +70,36 @@ export class MemberStream extends Duplex {
     }
   }
 
-  /** Closes the direction that a handler has not used, if it has finished the other one. */
-  handlerFinished(): void {
-    const hasWritten = this.writableEnded || this.#isPipedTo || this.#sentBytes + this.writableLength > 0
-    if (this.readableEnded && !hasWritten) this.end()
-    else if (this.writableEnded && this.readableFlowing === null) {
-      if (this.writableFinished) this.destroy()
-      else this.once('finish', () => this.destroy())
+  /** Whether the peer has sent its end, so that its upload looks complete to it. */
+  get hasPeerEnded(): boolean {
+    return this.#hasPeerEnded
+  }
+
+  /**
+   * Closes the direction that a handler does not use, once it has finished the other. Only a promise that has resolved
+   * shows that no reply will follow, so any other handler gets time for one.
+   */
+  handlerFinished(hasResolved: boolean): void {
+    if (hasResolved && this.readableEnded && !this.#hasWritten) return void this.end()
+    const closeUnread = (): void => {
+      if (this.readableFlowing !== null) return
+      this.onCut = () => {}
+      this.destroy()
     }
+    const giveUp = (): void => {
+      if (!this.#hasWritten) this.destroy(new Error(`the handler sent no reply within ${REPLY_TIMEOUT_MS / 1000} s`))
+    }
+    if (this.writableFinished) closeUnread()
+    else this.once('finish', closeUnread)
+    this.once('end', () => this.#hasWritten || this.#after(REPLY_TIMEOUT_MS, giveUp))
+  }
+
+  get #hasWritten(): boolean {
+    return this.writableEnded || this.#isPipedTo || this.#sentBytes + this.writableLength > 0
+  }
+
+  #after(delayMs: number, run: () => void): void {
+    if (!this.destroyed) this.once('close', this.#system.arm(delayMs, run))
   }
 
   override _read(): void {
@@ -200,7 +226,11 @@ export class MemberStream extends Duplex {
     if (this.#isEndConfirmed) return
     const hasFailed = !isClean || !this.#isConfirmed
     const isBlocked = this.#writing !== undefined || this.#finished !== undefined
-    if (this.readableEnded || (isBlocked && this.readableFlowing === null)) this.destroy(hasFailed ? error : undefined)
+    // Ending would let a source that is still piped to it look complete.
+    if (this.readableEnded && !hasFailed && !this.#isPipedTo) this.end()
+    else if (this.readableEnded || (isBlocked && this.readableFlowing === null))
+      this.destroy(hasFailed ? error : undefined)
+    else if (isBlocked) this.#after(LAST_READ_MS, () => this.destroy(error))
   }
 
   #reportCut(error: Error | undefined): void {

@@ -282,15 +282,18 @@ export class Streams {
     entry.release = release
     this.#handled.add(moved)
     const result = handler(stream, { from, headers, key: claim.key, moved: moved.signal, signal: cut.signal })
-    if (!isThenable(result)) return
+    if (!isThenable(result)) return stream.handlerFinished(false)
     uses++
     const failed = (error: unknown): void => {
-      // An error with a code is meant for the opener, or says that the stream was cut.
-      if (textProperty(error, 'code') === undefined) this.#host.handlerFailed({ name: requestName(name), from, error })
+      // An error with a code is meant for the opener, which may not read it once its upload has arrived.
+      const mayGoUnseen =
+        stream.hasPeerEnded && (!cut.signal.aborted || (stream.errored === error && !(error instanceof MessagingError)))
+      if (textProperty(error, 'code') === undefined || mayGoUnseen)
+        this.#host.handlerFailed({ name: requestName(name), from, error })
       stream.destroy(error instanceof Error ? error : new Error(`the handler threw ${shown(error)}`))
     }
     void Promise.resolve(result)
-      .then(() => stream.handlerFinished(), failed)
+      .then(() => stream.handlerFinished(true), failed)
       .finally(release)
   }
 }

@@ -2,9 +2,9 @@
 // Method: whole nodes and a composed member on virtual time.
 import { createHash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { type Duplex, Readable, Writable } from 'node:stream'
+import { type Duplex, PassThrough, Readable, Writable } from 'node:stream'
 import { buffer, text } from 'node:stream/consumers'
-import { pipeline } from 'node:stream/promises'
+import { finished, pipeline } from 'node:stream/promises'
 import { defineKey, defineRing, defineStream, type NodeOptions, type StreamContext } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
 import { MAX_OPEN_STREAMS } from '../../../../../packages/messaging/src/streams/streams.ts'
@@ -120,6 +120,29 @@ it('works between a composed member and a node, also by key', async () => {
   ])
 })
 
+describe('a one-way stream', () => {
+  it.each([true, false])('looks complete to both ends of a download (promise: %s)', async (hasPromise) => {
+    const { cluster, b, open, expectAllClosed } = await pair()
+    const signals: AbortSignal[] = []
+    b.node.stream(upload).handle((duplex, { signal }) => {
+      signals.push(signal)
+      return hasPromise ? pipeline(['hello'], duplex) : void duplex.end('hello')
+    })
+    const near = await open()
+    expect(await cluster.finish(Promise.all([text(near), finished(near)]))).toEqual(['hello', undefined])
+    await expectAllClosed()
+    expect(signals[0]!.aborted).toBe(false)
+  })
+
+  it('is released a minute after an upload to a handler without a promise', async () => {
+    const { cluster, b, open, expectAllClosed } = await pair()
+    b.node.stream(upload).handle((duplex) => void duplex.pipe(discard()))
+    await cluster.finish(pipeline(['one'], await open()))
+    await cluster.wait(60_000)
+    await expectAllClosed()
+  })
+})
+
 describe('opening', () => {
   it('rejects with a code, and leaves no connection', async () => {
     const { cluster, a, b, open, expectAllClosed } = await pair()
@@ -214,7 +237,7 @@ describe('a stream that is cut', () => {
     await expectAllClosed()
   })
 
-  it("by its handler's rejection has that as the cause, which is logged unless it has a code", async () => {
+  it("by its handler's rejection has that as the cause, and is logged if the upload had arrived", async () => {
     const { cluster, b, open } = await pair()
     b.node.stream(upload).handle(async (duplex) => {
       const code = await text(duplex)
@@ -222,9 +245,19 @@ describe('a stream that is cut', () => {
     })
     const send = async (code: string) => cluster.finish(text((await open()).end(code)))
     await expect(send('ENOSPC')).rejects.toMatchObject({ code: 'STREAM_CLOSED', cause: { code: 'ENOSPC' } })
-    expect(b.warnings).toEqual([])
-    await expect(send('')).rejects.toMatchObject({ cause: { message: 'disk full' } })
     expect(b.warnings).toEqual(['HEARSAY_HANDLER_FAILED'])
+    await expect(send('')).rejects.toMatchObject({ cause: { message: 'disk full' } })
+  })
+
+  it('after its upload fails a handler whose reading waits for its writing', async () => {
+    const { cluster, b, open } = await pair()
+    const handled = new Promise((resolve) =>
+      b.node.stream(upload).handle((duplex) => resolve(outcomeOf(pipeline(duplex, new PassThrough(), duplex)))),
+    )
+    const near = await open()
+    await cluster.finish(pipeline([Buffer.alloc(384 * 1024)], near))
+    near.destroy()
+    expect(await cluster.finish(handled, 2000)).toBe('STREAM_CLOSED')
   })
 
   it('after a complete early reply delivers the reply, and fails the upload', async () => {
