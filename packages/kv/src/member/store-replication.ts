@@ -60,7 +60,7 @@ export interface NodeRole {
   readonly replication: 'direct' | 'gossip' | 'none'
 }
 
-/** @internal */
+/** What the store adds to a node. */
 export interface StoreMethods extends Publishing {
   readonly kv: KvStore
   readonly isGossipOnly: boolean

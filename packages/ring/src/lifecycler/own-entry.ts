@@ -29,7 +29,7 @@ export interface OwnEntryOptions {
   readonly generator: TokenGenerator
   /** Interval between heartbeats in milliseconds; 0 disables them. */
   readonly heartbeatPeriodMs: number
-  /** @internal The item and the tokens of an instance with `handover`, which its moves change. */
+  /** The item and the tokens of an instance with `handover`, which its moves change. */
   readonly moves?: { readonly mark: bigint; readonly tokens: Uint32Array | undefined } | undefined
 }
 

@@ -280,7 +280,7 @@ export interface TokenStore {
   readonly record?: RecordStore | undefined
 }
 
-/** @internal */
+/** Where an instance with `handover` keeps its record. */
 export interface RecordStore {
   load(): Promise<string | undefined>
   /** Resolves when the text is on the disk. */
