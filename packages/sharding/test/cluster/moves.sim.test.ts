@@ -72,18 +72,19 @@ it('values keep their types in a handover', async () => {
 /** Only a method that `reads` lists can leave a value that has no snapshot. */
 const UNCHECKED = { reads: ['run'] }
 
-it('a key without a snapshot stays callable on its holder, is reported, and moves once it can', async () => {
+it('a key without a snapshot stays readable on its holder, is reported, and moves once it can', async () => {
   const { cluster, start, job, finish } = scene()
   const a = await start('a', UNCHECKED)
   const runAll = (body: (room: Room) => unknown) =>
     finish(Promise.all(KEYS.map((key) => a.rooms.for(key).run(job(body)))))
   await runAll(({ ops }) => ops.push(() => {}))
   const b = await start('b')
-  expect(await finish(appendAll(b, 2), 2000)).toEqual([2])
+  const lengths = KEYS.map((key) => b.rooms.for(key).run(job(({ ops }) => ops.length)))
+  expect(await finish(Promise.all(lengths), 2000)).toEqual(KEYS.map(() => 1))
   expect([b.rooms.metrics().keys, codesOf(a)]).toEqual([0, ['HEARSAY_SHARDING_HANDOVER_STUCK']])
   await runAll(({ ops }) => void ops.fill(0))
   await cluster.wait(7000)
-  expect([b.rooms.metrics().keys > 0, codesOf(a), await finish(appendAll(b, 3))]).toEqual([true, [], [3]])
+  expect([b.rooms.metrics().keys > 0, codesOf(a), await finish(appendAll(b, 2))]).toEqual([true, [], [2]])
 })
 
 it('a leaving host hands over a state with class instances as JSON shows them, and warns', async () => {

@@ -106,12 +106,27 @@ describe('in a state with neither save nor snapshot', () => {
     expect(await finish(room.append(1))).toBe(1)
   })
 
-  it.each([2, new Model()])('a write is not blamed for the value %o of a read, and does not undo it', async (value) => {
+  it('a write that fails does not undo the change of a read', async () => {
     const { start, job, finish } = scene()
-    const methods = { read: ({ ops }: Room) => ops.push(value) }
+    const methods = { read: ({ ops }: Room) => ops.push(2) }
     const room = (await start('a', { reads: ['read'], methods })).rooms.for('x')
     const calls = [room.append(1), room.read(), room.run(job(fail)), room.append(3)]
     expect(await finish(Promise.all(calls.map(codeOf)))).toEqual([1, 2, 'METHOD_FAILED', 3])
+  })
+
+  it.each([0, 1])('no write runs while the state has an instance from a read, after %i writes', async (writes) => {
+    const { start, job, finish } = scene()
+    const model = new Model()
+    const methods = { read: ({ ops }: Room) => (ops.includes(model) ? ops.pop() && -1 : ops.push(model)) }
+    const room = (await start('a', { reads: ['read'], methods })).rooms.for('x')
+    if (writes > 0) await finish(room.append(1))
+    await finish(room.read())
+    for (const end of [fail, () => {}])
+      expect(await finish(room.run(job(() => ++model.version && end())).catch((error) => error))).toMatchObject({
+        code: 'METHOD_FAILED',
+        message: expect.stringMatching(/a method in reads.*an instance of Model. Provide snapshot and restore/),
+      })
+    expect([model.version, await finish(room.read()), await finish(room.append(2))]).toEqual([0, -1, writes + 1])
   })
 
   it('a write that fails does not undo a merge by onConflict', async () => {
