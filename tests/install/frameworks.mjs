@@ -105,7 +105,8 @@ const compilerOptions = {
 export async function checkFrameworks(folder) {
   await check('the NestJS application compiles', () => {
     writeFiles(folder, {
-      ...samples('cluster.module.ts', 'jest.config.js'),
+      ...samples('cluster.module.ts', 'jest.config.js', 'drain.mjs'),
+      'drain.ts': sample('drain.mjs'),
       'main.ts': replaced(sample('main.ts'), '}\nvoid', `${holdUpgraded('app.getHttpServer()')}\n}\nvoid`),
       'app.module.ts': appModule,
       'app.spec.ts': spec,
@@ -119,11 +120,11 @@ export async function checkFrameworks(folder) {
       assertLeaves(folder, [writeServer(folder, name)], { hasStuckRequest: true, ...options }),
     )
   // These run concurrently, because each mostly waits for its deadline.
-  await Promise.all(Object.keys(handlers).map((name) => checkLeaves(name, writeWithRoutes)))
+  await Promise.all(Object.keys(handlers).map((name) => checkLeaves(name, writeWithRoutes, { endsKeepAlive: true })))
   await Promise.all([
     // This sample gives requests only one second.
     checkLeaves('Socket.IO', writeSocketIo, { slowMs: 500, env: { CLUSTER_KEY: randomBytes(32).toString('base64') } }),
-    checkLeaves('NestJS', () => 'dist/main.js', { status: null }),
+    checkLeaves('NestJS', () => 'dist/main.js', { status: null, endsKeepAlive: true }),
   ])
 
   for (const version of ['22', '24'])

@@ -33,6 +33,7 @@ export const RESPOND = `async function respond(visits, route, key) {
  * @param {NodeJS.Signals} [options.signal]
  * @param {number} [options.slowMs] The duration of the running request. A premature `leave()` takes 2 to 3 s.
  * @param {boolean} [options.hasStuckRequest] Keeps a request open, so that only the sample's deadline ends the wait.
+ * @param {boolean} [options.endsKeepAlive] Whether the running request's response must have `Connection: close`.
  * @param {number | null} [options.status] The expected exit status, or null if the server raises the signal again.
  * @param {Record<string, string>} [options.env] With `CLUSTER_KEY`, the second member uses that key too.
  * @param {(url: string) => Promise<void>} [options.whileServing] More checks, which run before the signal.
@@ -53,12 +54,17 @@ export async function assertLeaves(folder, args, options = {}) {
       void post('/stuck/never')
       await server.until(() => server.stdout.includes('stuck request'))
     }
-    const running = post(`/slow/${slowMs}`)
+    let connection
+    const running = fetch(`${url}/slow/${slowMs}`, { method: 'POST' }).then((response) => {
+      connection = response.headers.get('connection')
+      return response.text()
+    }, String)
     await server.until(() => server.stdout.includes('slow request'))
     void server.stop(signal)
     const exitStatus = await server.exited()
 
     assert.equal(await running, '1', `the running request failed\n${server.output}`)
+    if (options.endsKeepAlive) assert.equal(connection, 'close')
     const statuses = peer.members().flatMap((member) => (member.isSelf ? [] : [member.status]))
     assert.deepEqual(statuses, ['left'])
     const counts = await Promise.all([...KEYS, String(slowMs)].map((key) => visits.for(key).add()))

@@ -35,9 +35,19 @@ function* endless() {
 
 const download = () => Readable.from(endless(), { objectMode: false })
 
-function join(socket) {
+function join(socket, request) {
   socket.on('error', () => {}).on('message', (data) => socket.send(data))
   socket.send(NAME)
+  if (request.url.endsWith('/backlog')) socket.send(Buffer.alloc(30_000_000))
+}
+
+/** Responses that `node:http` would not produce, or not repeat unchanged. */
+const rawHeads = {
+  latin1: '200 OK\r\nContent-Length: 2\r\nContent-Disposition: attachment; filename="r\xe9sum\xe9"',
+  utf8: '200 OK\r\nContent-Length: 2\r\nContent-Disposition: attachment; filename="\xe2\x82\xac"',
+  trailer: '200 OK\r\nContent-Length: 2\r\nTrailer: x',
+  status: '099 Low\r\nContent-Length: 2',
+  malformed: '200 OK\r\nContent-Length: two',
 }
 
 const withRooms = (server) => {
@@ -49,7 +59,12 @@ const frameworks = {
   http: () =>
     withRooms(
       createServer(async (request, response) => {
-        if (request.method === 'POST') response.end(await digest(request))
+        const rawHead = rawHeads[request.url.split('/')[3]]
+        if (rawHead) request.socket.end(`HTTP/1.1 ${rawHead}\r\n\r\nhi`, 'latin1')
+        else if (request.method === 'POST') response.end(await digest(request))
+        else if (request.url.endsWith('/quiet')) response.flushHeaders()
+        else if (request.url.endsWith('/chunks')) pipeline(['hello ', 'world'], response).catch(() => {})
+        else if (request.url.endsWith('/cut')) response.write('half', () => setTimeout(() => response.destroy(), 50))
         else if (request.url.endsWith('/endless')) pipeline(download(), response).catch(() => {})
         else if (request.url.endsWith('/large')) response.end(Buffer.alloc(20_000_000))
         else response.writeHead(request.method === 'PUT' ? 413 : 200).end(NAME)

@@ -18,13 +18,17 @@ export const ROOMS: readonly string[] = Array.from({ length: 40 }, (_, index) =>
 export const manualPage = (name: string): string =>
   readFileSync(join(import.meta.dirname, '../../../../docs', name), 'utf8')
 
-export const recipe: string = /^```js\n(\/\/ forward\.mjs\n.*?)^```$/ms.exec(manualPage('streams.md'))![1]!
+const sample = (page: string, file: string): string =>
+  new RegExp(`^// ${file}\\n.*?(?=^\`\`\`$)`, 'ms').exec(manualPage(page))![0]
+
+export const recipe: string = sample('streams.md', 'forward.mjs')
 
 const options = `{ name: process.env.NAME, join: JSON.parse(process.env.SEEDS), encryptionKeys: process.env.KEY,
   bindAddress: '127.0.0.1', bindPort: 0 }`
 
 const program = `${recipe
   .replace('./app.mjs', './forwarding-app.mjs')
+  .replace(/^import .*drain.mjs'$/m, sample('frameworks.md', 'drain.mjs'))
   .replace('createNode()', `createNode(${options})`)
   .replace("3000, '0.0.0.0'", "0, '127.0.0.1'")}
 import { counts } from './forwarding-app.mjs'

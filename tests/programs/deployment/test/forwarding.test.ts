@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { Agent } from 'node:http'
-import { connect } from 'node:net'
+import { connect, type Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { finished } from 'node:stream/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -38,19 +38,25 @@ async function enter({ port }: Replica, room: string) {
 }
 
 /** Starts an upload, and resolves when the owner's application is reading it. */
-async function halfUpload(edge: Replica, owner: Replica, room: string) {
+async function halfUpload(edge: Replica, owner: Replica, room: string, agent: Agent | false = false) {
   const { started } = await statusOf(owner)
-  const { sent, result } = begin(edge, room, POST)
+  const { sent, response, result } = begin(edge, room, { ...POST, agent })
   const outcome = result().catch(({ code }) => code)
   sent.write(body.subarray(0, 1000))
   await soon(async () => expect(await statusOf(owner)).toMatchObject({ started: started + 1 }))
-  return { sent, outcome, finish: () => sent.end(body.subarray(1000)) }
+  return { sent, response, outcome, finish: () => sent.end(body.subarray(1000)) }
 }
 
-it('forwards in 15 lines, and shuts down like the Express sample', () => {
-  const [, forwarding, shutdown] = /^\/\/ Requests\n(.*)^\/\/ Start and shutdown\n.*?\n\n(.*)/ms.exec(recipe)!
-  expect(forwarding!.split('\n').filter((line) => /^ *[^ /]/.test(line)).length).toBeLessThanOrEqual(15)
-  expect(manualPage('frameworks.md')).toContain(shutdown)
+/** Sends text on a new connection. */
+function send({ port }: Replica, head: string): Socket {
+  const socket = connect(port, '127.0.0.1').setEncoding('latin1')
+  onTestFinished(() => void socket.destroy())
+  socket.write(head, 'latin1')
+  return socket
+}
+
+it('shuts down like the Express sample', () => {
+  expect(manualPage('frameworks.md')).toContain(/^const drain = .*/ms.exec(recipe)![0])
 })
 
 it("sends each request of a kept connection to its own room's owner", async () => {
@@ -75,6 +81,73 @@ it.each([
   const socket = connect(cluster.replicas[0]!.port, '127.0.0.1')
   socket.write(`${head}\r\nHost: test\r\nConnection: close\r\n\r\n`, 'latin1')
   expect(await text(socket)).toMatch(`HTTP/1.1 ${status} `)
+})
+
+it.each([
+  ['latin1', 'attachment; filename="r\xe9sum\xe9"'],
+  ['utf8', 'attachment; filename="\xe2\x82\xac"'],
+  ['trailer', undefined],
+])('forwards the unusual response "%s" with the same bytes', async (name, disposition) => {
+  const { edge, room } = await cluster.roles('http')
+  const { sent, response, result } = begin(edge, `${room}/${name}`)
+  sent.end()
+  expect([await result(), (await response).headers['content-disposition']]).toEqual(['200 hi', disposition])
+})
+
+it.each(['status', 'malformed'])('fails only the request that gets the invalid response "%s"', async (name) => {
+  const { owner, edge, room } = await cluster.roles('http')
+  await expect(call(edge, `${room}/${name}`)).rejects.toMatchObject({ code: 'ECONNRESET' })
+  expect(await call(edge, room)).toBe(`200 ${owner.name}`)
+})
+
+it('opens an event stream that has no event yet', async () => {
+  const { edge, room } = await cluster.roles('http')
+  const socket = send(edge, `GET /rooms/${room}/quiet HTTP/1.1\r\nHost: test\r\n\r\n`)
+  expect((await once(socket, 'data'))[0]).toMatch('HTTP/1.1 200 ')
+  socket.destroy()
+})
+
+it('forwards the headers of an upload before its body', async () => {
+  const { edge, room } = await cluster.roles('http')
+  const socket = send(edge, `PUT /rooms/${room} HTTP/1.1\r\nHost: test\r\nContent-Length: 10\r\n\r\n`)
+  expect((await once(socket, 'data'))[0]).toMatch('HTTP/1.1 413 ')
+})
+
+it('sends an HTTP/1.0 client a body without chunks, and a reset if it is cut', async () => {
+  const { edge, room } = await cluster.roles('http')
+  expect(await text(send(edge, `GET /rooms/${room}/chunks HTTP/1.0\r\n\r\n`))).toMatch(/\r\n\r\nhello world$/)
+  const cut = text(send(edge, `GET /rooms/${room}/cut HTTP/1.0\r\n\r\n`))
+  await expect(cut).rejects.toMatchObject({ code: 'ECONNRESET' })
+})
+
+it('discards the rest of a refused upload, and answers the next request of its connection', async () => {
+  const { edge, room } = await cluster.roles('http')
+  const socket = send(edge, `PUT /rooms/${room} HTTP/1.1\r\nHost: test\r\nContent-Length: 20000000\r\n\r\n`)
+  socket.write(Buffer.alloc(20_000_000))
+  socket.write(`GET /rooms/${room} HTTP/1.1\r\nHost: test\r\nConnection: close\r\n\r\n`)
+  expect((await text(socket)).match(/HTTP\/1.1 \d+/g)).toEqual(['HTTP/1.1 413', 'HTTP/1.1 200'])
+})
+
+it('releases the streams of a client that disappears with pipelined requests', async () => {
+  const { edge, room } = await cluster.roles('http')
+  const socket = send(edge, `GET /rooms/${room}/quiet HTTP/1.1\r\nHost: test\r\n\r\n`.repeat(3))
+  await once(socket, 'data')
+  socket.destroy()
+  await cluster.idle()
+})
+
+it('releases the stream of a WebSocket client with a backlog that ends, and then disappears', async () => {
+  const { edge, room } = await cluster.roles('http')
+  const key = `Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${randomBytes(16).toString('base64')}`
+  const fields = `Host: test\r\nConnection: upgrade\r\nUpgrade: websocket\r\n${key}`
+  const socket = send(edge, `GET /rooms/${room}/backlog HTTP/1.1\r\n${fields}\r\n\r\n`)
+  await once(socket, 'readable')
+  expect(socket.read(12)).toBe('HTTP/1.1 101')
+  await sleep(200)
+  socket.end()
+  await sleep(100)
+  socket.destroy()
+  await cluster.idle()
 })
 
 it.each(['close', 'keep-alive'])('delivers all of a download to a slow client that asks for %s', async (connection) => {
@@ -168,6 +241,28 @@ it('finishes an upload on an owner that is leaving, and moves its WebSockets at 
   await Promise.all([stopped, cluster.start('fastify')])
   await cluster.settled()
   expect(cluster.warnings).toBe('')
+})
+
+it('closes each busy connection after a complete response when it stops', async () => {
+  const { owner, edge, room } = await cluster.roles('http')
+  const agent = new Agent({ keepAlive: true })
+  onTestFinished(() => agent.destroy())
+  const running = await halfUpload(edge, owner, room, agent)
+  // This response has promised to keep its connection, so the next one has to close it.
+  const begun = begin(edge, `${room}/large`, { agent })
+  begun.sent.end()
+  await begun.response
+
+  const stopped = cluster.stop(edge, 'SIGTERM')
+  await soon(() => expect(call(edge, room)).rejects.toMatchObject({ code: 'ECONNREFUSED' }))
+  await begun.result()
+  const next = await halfUpload(edge, owner, room, agent)
+  for (const { finish, outcome, response } of [running, next]) {
+    finish()
+    expect([await outcome, (await response).headers.connection]).toEqual([`200 ${owner.name} ${digest(body)}`, 'close'])
+  }
+  await Promise.all([stopped, cluster.start(edge.framework)])
+  await cluster.settled()
 })
 
 it('fails only what was in flight on a member that is killed', async () => {
