@@ -32,7 +32,10 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'changes-state-their-keys' },
   { changeset: 'streams-replace-connect' },
   { changeset: 'one-seed-joiner' },
-  { changeset: 'invalid-seeds-fail-the-start' },
+  {
+    changeset: 'invalid-seeds-fail-the-start',
+    edits: [{ file: 'docs/reference/membership.md', before: '?? []), ...saved],', after: '?? []), () => saved],' }],
+  },
   { changeset: 'unset-variables-fail-the-start' },
   { changeset: 'directories-follow-their-member' },
   { changeset: 'methods-keep-the-state-plain' },
