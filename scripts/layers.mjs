@@ -1,6 +1,6 @@
-// Checks the layering rules of docs/architecture.md: imports point only where they may and form no cycle, only system
-// and socket files use clocks, randomness or the network, every index.ts is a list of re-exports, and the apps only
-// compose.
+// Checks the layering rules of docs/contributing/architecture.md: imports point only where they may and form no cycle,
+// only system and socket files use clocks, randomness or the network, every index.ts is a list of re-exports, and the
+// apps only compose.
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join, relative } from 'node:path'

@@ -1,4 +1,4 @@
-// Repeats measurements, and rewrites their pages in docs/measurements and the tables that quote them.
+// Repeats measurements, and rewrites their pages in tests/measurements and the tables that quote them.
 //
 //   npm run figures                       the group "quoted"
 //   npm run figures -- cost simulated     parts and groups, in this order
@@ -42,7 +42,7 @@ function partsNamed(name) {
  */
 async function renew({ name, folder, command, env, missesBands }) {
   console.log(`figures: measuring ${name} …`)
-  const page = join(root, 'docs', 'measurements', folder, `${name}.md`)
+  const page = join(root, 'tests', 'measurements', folder, `${name}.md`)
   const modifiedAt = () => statSync(page, { throwIfNoEntry: false })?.mtimeMs
   const before = modifiedAt()
   const started = performance.now()

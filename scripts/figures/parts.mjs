@@ -3,7 +3,7 @@
 /**
  * @typedef {object} Part
  * @property {string} name The page that it writes, without folder and extension.
- * @property {string} folder The page's folder within docs/measurements.
+ * @property {string} folder The page's folder within tests/measurements.
  * @property {string[]} command Arguments of scripts/run.mjs.
  * @property {'real-time' | 'simulated'} clock Real-time parts need an idle machine.
  * @property {boolean} [isQuoted] Whether the README or docs/performance.md quotes the page.

@@ -7,7 +7,7 @@ import { readCell } from './tables.mjs'
 
 /** @type {(page: string, section?: string) => (column: string, ...row: string[]) => string} */
 function source(page, section) {
-  const text = readFileSync(join(root, 'docs', 'measurements', `${page}.md`), 'utf8')
+  const text = readFileSync(join(root, 'tests', 'measurements', `${page}.md`), 'utf8')
   return (column, ...row) => readCell(text, { section, row, column })
 }
 

@@ -1,4 +1,4 @@
-// The suites of each stage. docs/testing.md describes them. Long suites come first, so that a lane's slots finish
+// The suites of each stage. tests/README.md describes them. Long suites come first, so that a lane's slots finish
 // together.
 
 import { randomInt } from 'node:crypto'

@@ -1,4 +1,4 @@
-// Copies figures from docs/measurements into the tables that quote them. With `--check` it fails if one is out of date.
+// Copies figures from tests/measurements into the tables that quote them. `--check` fails if one is out of date.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,7 +16,7 @@ for (const [file, figures] of Object.entries(quotes)) {
   if (unused.size > 0) throw new Error(`${file} lacks rows of scripts/figures/quotes.mjs: ${[...unused].join('; ')}`)
   if (!process.argv.includes('--check')) writeFileSync(join(root, file), text)
   else if (text !== before) {
-    console.error(`${file} does not quote the figures of docs/measurements: run npm run generate`)
+    console.error(`${file} does not quote the figures of tests/measurements: run npm run generate`)
     process.exitCode = 1
   }
 }

@@ -29,7 +29,7 @@ it.each([0, 1])('the missed aims of a part that exits with %i are collected from
 
 it('every part names an existing page', () => {
   expect(
-    parts.filter(({ folder, name }) => !existsSync(join(root, 'docs/measurements', folder, `${name}.md`))),
+    parts.filter(({ folder, name }) => !existsSync(join(root, 'tests/measurements', folder, `${name}.md`))),
   ).toEqual([])
 })
 

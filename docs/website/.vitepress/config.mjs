@@ -59,11 +59,9 @@ const reference = [
   page('Membership semantics', 'reference/membership'),
   page('Ring semantics', 'reference/rings'),
   page('Protocol', 'reference/protocol'),
-  page('Measurements', 'measurements/'),
   page('All reference pages', 'reference/'),
   { text: 'API reference', link: '/api/', target: '_blank' },
 ]
-const contributors = [page('Architecture and folders', 'architecture'), page('Testing hearsay', 'testing')]
 const packages = [
   ['apps', 'node'],
   ['packages', 'socket.io-adapter'],
@@ -93,7 +91,7 @@ const packages = [
 function route(file) {
   const readme = /^(packages|apps|examples)\/([^/]+)(\/README\.md)?$/.exec(file)
   if (readme) return `/${readme[1]}/${readme[2]}`
-  const name = /^docs\/(.+)\.md$/.exec(file)?.[1]
+  const name = /^docs\/(?!contributing\/)(.+)\.md$/.exec(file)?.[1]
   return name && `/${name.replace(/(^|\/)README$/, '$1index')}`
 }
 
@@ -160,7 +158,7 @@ export default {
   title: 'hearsay',
   description: 'Cluster membership, a replicated key-value store, hash rings and messaging for Node.js',
   srcDir: '../..',
-  srcExclude: ['*.md', 'docs/website/**', '{.changeset,tests,scripts}/**', '**/CHANGELOG.md'],
+  srcExclude: ['*.md', 'docs/{website,contributing}/**', '{.changeset,tests,scripts}/**', '**/CHANGELOG.md'],
   rewrites: (file) => `${(route(file) ?? file).replace(/^\//, '').replace(/\.md$/, '')}.md`,
   outDir: './dist',
   head: [['style', {}, style]],
@@ -188,7 +186,6 @@ export default {
       { text: 'Operations', items: operation },
       { text: 'Reference', items: reference },
       { text: 'Packages', items: packages, collapsed: true },
-      { text: 'For contributors', items: contributors },
     ],
     ...(repository ? { socialLinks: [{ icon: 'github', link: repository }] } : {}),
   },

@@ -1,4 +1,4 @@
-// Measures how ring operations scale compared with dskit, and writes a plot and a table for each operation to the docs.
+// Measures how ring operations scale compared with dskit, and writes a plot and a table for each operation.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,8 +6,8 @@ import { contest } from './contest.mjs'
 import { startGoSide } from './go-side.mjs'
 import { amount, markdown } from './table.mjs'
 
-const docs = join(import.meta.dirname, '..', '..', '..', 'docs', 'measurements')
-const plots = join(docs, 'plots')
+const pages = join(import.meta.dirname, '..', '..', 'measurements')
+const plots = join(pages, 'plots')
 
 /** The largest ring of a quick run. */
 const QUICK = 100
@@ -36,7 +36,7 @@ export async function growth({ ours, environment, quick, only }) {
       console.error(`${instances} × ${tokens} tokens: measured`)
     }
   const sections = growths.map(({ id, title }) => section(id, title, found.get(id)))
-  const path = join(docs, 'ring-growth.md')
+  const path = join(pages, 'ring-growth.md')
   const text = only ? renewed(readFileSync(path, 'utf8'), sections) : page(sections, environment)
   if (quick) return console.log(text)
   for (const { id, title } of growths) writeFileSync(join(plots, `ring-${id}.svg`), plot(curves(title, found.get(id))))
@@ -65,7 +65,7 @@ function page(sections, { node, go, cpu, libraries, pairs }) {
     '',
     'This page compares the rings of hearsay and dskit, from 10 to 10,000 instances with 128 or 512 tokens each, in three zones. The figures are',
     "processor times, medians of pairs in one run. The ratio is hearsay’s time divided by Go's. The command is `npm run bench -- --growth`, and",
-    '[bench](../../tests/bench/README.md) has the method.',
+    '[bench](../bench/README.md) has the method.',
     '',
     `Node ${node}, ${go}, ${libraries.find((each) => each.includes('dskit'))}; ${cpu}; ${pairs} pairs.`,
     '',

@@ -1,10 +1,10 @@
-// Generates docs/measurements/speed.md: the results of one full run, and the package sizes.
+// Generates tests/measurements/speed.md: the results of one full run, and the package sizes.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { markdown, markdownTable } from './table.mjs'
 
-const page = join(import.meta.dirname, '..', '..', '..', 'docs', 'measurements', 'speed.md')
+const page = join(import.meta.dirname, '..', '..', 'measurements', 'speed.md')
 
 /** Writes the page. */
 export function writePage({ rows, environment, packages }) {
@@ -14,7 +14,7 @@ export function writePage({ rows, environment, packages }) {
     '',
     'This page compares the codec, membership and rings of hearsay with Go, on the same inputs in one run. The ratio is hearsay’s time (or memory)',
     "divided by Go's, the median of the pairs. Compare ratios only within one run; absolute times depend on the machine. The command is",
-    '`npm run bench -- --write`, and [bench](../../tests/bench/README.md) has the method. [Ring growth](ring-growth.md) has the cost of larger rings, and [sharded state](sharding-speed.md) that of `shardedState`.',
+    '`npm run bench -- --write`, and [bench](../bench/README.md) has the method. [Ring growth](ring-growth.md) has the cost of larger rings, and [sharded state](sharding-speed.md) that of `shardedState`.',
     '',
     `Node ${node}, ${go}, ${libraries.join(', ')}; ${cpu}; ${pairs} pairs.`,
     '',

@@ -13,7 +13,7 @@ import { isNumber, linesOf } from './messaging/page.mjs'
 import { median, medianInterval } from './statistics.mjs'
 import { aligned, markdown, withoutTargets } from './table.mjs'
 
-const page = join(root, 'docs', 'measurements', 'start.md')
+const page = join(root, 'tests', 'measurements', 'start.md')
 const BARE = { args: ['-e', ''] }
 const ROUNDS = 11
 
@@ -115,7 +115,7 @@ function writePage(rows, environment) {
     '',
     "This page compares the time that a member and the commands take to start with that of `node -e ''`. The ratio is the",
     'median of alternating runs. The command is `npm run bench -- --start --write`. The',
-    '[method](../../tests/bench/README.md#start-up) also shows where the time goes.',
+    '[method](../bench/README.md#start-up) also shows where the time goes.',
     '',
     about(environment),
     '',

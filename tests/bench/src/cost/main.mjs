@@ -8,7 +8,7 @@ import { aligned, markdown, withoutTargets } from '../table.mjs'
 import { ringJoin, ringLookups } from './ring.mjs'
 import { besideYjs, encryptedRegisters, joinAfterDeletion, registers, writeRate } from './store.mjs'
 
-const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'measurements', 'cost.md')
+const page = join(import.meta.dirname, '..', '..', '..', 'measurements', 'cost.md')
 
 /**
  * The measurements in table order. Each is `async (size) => rows`, and `size` also has `quick` and the `profile`
@@ -66,7 +66,7 @@ function writePage(rows, environment) {
     '',
     'This page compares the cost of a write, a key, a join and a ring lookup with a peer or a baseline in one run. The ratio is hearsay divided by the peer.',
     'Compare ratios only within one run; absolute figures depend on the machine. The command is `npm run bench -- --cost --write`. The',
-    '[method](../../tests/bench/README.md#cost) also lists the differences between the two sides.',
+    '[method](../bench/README.md#cost) also lists the differences between the two sides.',
     '',
     about(environment),
     '',

@@ -103,5 +103,5 @@ function writePage(rows, about) {
     '',
     ...markdown(linesOf(rows), isNumber),
   ]
-  writeFileSync(join(root, 'docs/measurements/failover.md'), `${parts.join('\n')}\n`)
+  writeFileSync(join(root, 'tests/measurements/failover.md'), `${parts.join('\n')}\n`)
 }

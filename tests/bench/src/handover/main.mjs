@@ -11,7 +11,7 @@ import { ourSide, startOurs } from '../our-side.mjs'
 import { median, medianInterval } from '../statistics.mjs'
 import { aligned, markdown, withoutTargets } from '../table.mjs'
 
-const page = join(root, 'docs', 'measurements', 'handover.md')
+const page = join(root, 'tests', 'measurements', 'handover.md')
 const MIB = 2 ** 20
 const ROUNDS = 7
 const REST_MS = 1500
@@ -126,10 +126,10 @@ function writePage(rows, about) {
   const parts = [
     '# Speed of a move',
     '',
-    'This page compares the throughput of a move in a [ring with `handover`](../replicated-store.md) with that of a bare TLS',
+    'This page compares the throughput of a move in a [ring with `handover`](../../docs/replicated-store.md) with that of a bare TLS',
     'socket, and the latency of quorum calls during a move with that at rest. The cluster is encrypted. The ratio is the median',
     'of alternating runs. The command is `npm run bench -- --handover --write`, and the',
-    '[method](../../tests/bench/README.md#handover) describes both sides.',
+    '[method](../bench/README.md#handover) describes both sides.',
     '',
     about,
     '',

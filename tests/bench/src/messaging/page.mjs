@@ -1,11 +1,11 @@
-// Formats result rows for a terminal and for docs/measurements/messaging-speed.md.
+// Formats result rows for a terminal and for tests/measurements/messaging-speed.md.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { formatAim, verdictOf } from '../guards.mjs'
 import { aligned, amount, markdown, withoutTargets } from '../table.mjs'
 
-const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'measurements', 'messaging-speed.md')
+const page = join(import.meta.dirname, '..', '..', '..', 'measurements', 'messaging-speed.md')
 
 const headings = ['what', 'beside', 'theirs', 'hearsay', 'ratio', '95 % interval', 'aim', 'met?']
 export const isNumber = (column) => column > 1
@@ -48,7 +48,7 @@ export function writePage(rows, environment) {
     '',
     'hearsay members connect to each other directly. This page compares them with brokers, RPC libraries and plain TCP, as real processes on',
     'loopback in one run. The ratio is hearsay divided by the peer, as the median of the rounds. Compare ratios only within one run; absolute figures',
-    'depend on the machine. The command is `npm run bench -- --messaging --write`. The [method](../../tests/bench/README.md#messaging) also lists the',
+    'depend on the machine. The command is `npm run bench -- --messaging --write`. The [method](../bench/README.md#messaging) also lists the',
     'differences between the two sides.',
     '',
     about(environment),

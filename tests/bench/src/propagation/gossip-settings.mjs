@@ -10,7 +10,7 @@ import { buildBundles } from './build.mjs'
 import { runCluster } from './cluster.mjs'
 import { workloads } from './workloads.mjs'
 
-const docs = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'measurements')
+const pages = join(import.meta.dirname, '..', '..', '..', 'measurements')
 
 const FAN_OUTS = [3, 6]
 const settings = [
@@ -90,17 +90,17 @@ async function writePage(rows, about) {
   )
   const title = 'Time until a ring change reaches the last of 24 processes'
   const axes = { x: { label: 'gossip interval, ms' }, y: { label: 'median, ms' } }
-  writeFileSync(join(docs, 'plots', 'gossip-settings.svg'), plot({ title, ...axes, series }))
+  writeFileSync(join(pages, 'plots', 'gossip-settings.svg'), plot({ title, ...axes, series }))
   const parts = [
     '# Gossip settings beside dskit',
     '',
     `24 processes take turns to register ${WRITES} ring instances, one every 300 ms. The times are until the last member has a change, and the p99 is the slowest change.`,
-    "`gossip` and `direct` are hearsay's two kinds of [replication](../how-changes-spread.md), under the `mimir` profile. The bytes are all traffic of the cluster, with IP headers.",
-    'The command is `npm run bench -- --gossip --write`, and the [method](../../tests/bench/README.md#propagation) is that of the propagation benchmark.',
+    "`gossip` and `direct` are hearsay's two kinds of [replication](../../docs/how-changes-spread.md), under the `mimir` profile. The bytes are all traffic of the cluster, with IP headers.",
+    'The command is `npm run bench -- --gossip --write`, and the [method](../bench/README.md#propagation) is that of the propagation benchmark.',
     '',
     about,
     '',
     ...markdown(linesOf(rows), isNumber),
   ]
-  writeFileSync(join(docs, 'gossip-settings.md'), `${parts.join('\n')}\n`)
+  writeFileSync(join(pages, 'gossip-settings.md'), `${parts.join('\n')}\n`)
 }

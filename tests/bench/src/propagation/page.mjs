@@ -1,11 +1,11 @@
-// Formats result rows for a terminal and for docs/measurements/propagation.md.
+// Formats result rows for a terminal and for tests/measurements/propagation.md.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { formatAim, verdictOf } from '../guards.mjs'
 import { aligned, amount, markdown } from '../table.mjs'
 
-const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'measurements', 'propagation.md')
+const page = join(import.meta.dirname, '..', '..', '..', 'measurements', 'propagation.md')
 
 const systemTitles = {
   dskit: 'dskit',
@@ -70,7 +70,7 @@ export function writePage(rows, environment) {
     '',
     'This page measures how long a ring change takes to reach the **last** member of a cluster, and its cost, compared with dskit. All figures are from real',
     'sockets on loopback, without faults, in one run of `npm run bench -- --propagation --write`. Ratios to dskit are in parentheses.',
-    'The [method](../../tests/bench/README.md#propagation) also lists the differences between the two sides.',
+    'The [method](../bench/README.md#propagation) also lists the differences between the two sides.',
     '',
     about(environment),
     '',

@@ -1,11 +1,11 @@
-// Formats result rows for a terminal and for docs/measurements/scaling.md.
+// Formats result rows for a terminal and for tests/measurements/scaling.md.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { formatAim, verdictOf } from '../guards.mjs'
 import { aligned, amount, markdown, withoutTargets } from '../table.mjs'
 
-const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'measurements', 'scaling.md')
+const page = join(import.meta.dirname, '..', '..', '..', 'measurements', 'scaling.md')
 
 const format = (value, unit) => (unit === 'ns/s' ? `${amount(value, 'ns')}/s` : amount(value, unit))
 const isNumber = (column) => column > 2
@@ -54,7 +54,7 @@ export function writePage(rows, environment) {
     'Times are CPU time. Growth is large divided by usual. The expected growth is 10 if the input or the result is the whole collection, and otherwise 1.',
     'The rows that exceed it most come first. The longest turn is the longest time for which the event loop was blocked at the large size.',
     'The command is `npm run bench -- --scaling --write`, and',
-    '[bench](../../tests/bench/README.md#scaling) has the method.',
+    '[bench](../bench/README.md#scaling) has the method.',
     '',
     about(environment),
     '',

@@ -9,7 +9,7 @@ import { aligned, markdown, withoutTargets } from '../table.mjs'
 import { buildMember } from './cluster.mjs'
 import { calls, deploy, durable, firstCall, hotKey, leave, storage, unawaited } from './measurements.mjs'
 
-const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'measurements', 'sharding-speed.md')
+const page = join(import.meta.dirname, '..', '..', '..', 'measurements', 'sharding-speed.md')
 
 /** The measurements, in table order. */
 const measurements = { calls, deploy, leave, 'first-call': firstCall, durable, storage, 'hot-key': hotKey, unawaited }
@@ -77,7 +77,7 @@ function writePage(rows, environment) {
     '',
     '`shardedState` with real processes on loopback, in one run. The ratio is hearsay divided by the peer, as the median of the rounds. Compare ratios',
     'only within one run; absolute figures depend on the machine. The command is `npm run bench -- --sharding --write`, and',
-    '[bench](../../tests/bench/README.md#sharding) has the method.',
+    '[bench](../bench/README.md#sharding) has the method.',
     '',
     about(environment),
     '',

@@ -10,7 +10,7 @@ import { startChild } from '../processes/child.mjs'
 import { median, medianInterval } from '../statistics.mjs'
 import { aligned, markdown, withoutTargets } from '../table.mjs'
 
-const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'measurements', 'streams.md')
+const page = join(import.meta.dirname, '..', '..', '..', 'measurements', 'streams.md')
 const folder = join(import.meta.dirname, '..', '..', '.build', 'streams')
 const MIB = 2 ** 20
 
@@ -112,9 +112,9 @@ function writePage(rows, environment) {
   const parts = [
     '# Speed of streams',
     '',
-    'This page compares [streams](../streams.md) in an encrypted cluster with the TLS sockets of Node.js, as real processes on loopback in one',
+    'This page compares [streams](../../docs/streams.md) in an encrypted cluster with the TLS sockets of Node.js, as real processes on loopback in one',
     'run. The ratio is hearsay divided by the peer, as the median of the rounds. Compare ratios only within one run; absolute figures depend on',
-    'the machine. The command is `npm run bench -- --streams --write`, and [bench](../../tests/bench/README.md#streams) has the method.',
+    'the machine. The command is `npm run bench -- --streams --write`, and [bench](../bench/README.md#streams) has the method.',
     '',
     about(environment),
     '',

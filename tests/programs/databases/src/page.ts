@@ -10,7 +10,7 @@ export interface Measurement {
   readonly crowdHandOverMs: number
 }
 
-const page = new URL('../../../../docs/measurements/leases.md', import.meta.url)
+const page = new URL('../../../measurements/leases.md', import.meta.url)
 
 export function writePage(results: ReadonlyMap<string, Measurement>, durationMs: number, load: number): void {
   const stores = Array.from(results.keys())

@@ -1,6 +1,6 @@
 // Goal: only one process at a time works under a lease, and the next takes over quickly, under kills, pauses and
 // network cuts. Method: separate processes with real servers, and a resource that all of them write to.
-// HEARSAY_LEASES=full takes measurements and regenerates docs/measurements/leases.md.
+// HEARSAY_LEASES=full takes measurements and regenerates tests/measurements/leases.md.
 
 import { loadavg } from 'node:os'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'

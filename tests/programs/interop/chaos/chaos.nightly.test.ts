@@ -77,7 +77,7 @@ it.each([
   expectCut(finding)
   expect(finding.suspicions).toBeGreaterThan(0)
   // The isolated member may wrongly declare others dead. After it reconnects, its suspicions may be confirmed before
-  // they are refuted (docs/measurements/network-faults.md).
+  // they are refuted (tests/measurements/network-faults.md).
   const byOthers = meanwhile(finding).filter(({ by }) => by !== name)
   expect(wrongDeaths({ deaths: byOthers }, [name])).toEqual([])
   expectAgreement(finding)

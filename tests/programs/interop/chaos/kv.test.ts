@@ -1,7 +1,7 @@
 // Goal: under process and network faults, confirmed writes survive, removed entries stay removed, and all stores
 // converge. Method: three dskit and three hearsay processes write, remove and delete at random under real faults, and
 // every snapshot of every store is checked. HEARSAY_KV_MINUTES=10 selects the long run, whose figures are in
-// docs/measurements/network-faults.md.
+// tests/measurements/network-faults.md.
 
 import { beforeAll, describe, expect, it } from 'vitest'
 import { announcedSeed } from '../../../kit/chance.ts'

@@ -13,7 +13,7 @@ import { verdictsPage } from './table.ts'
 import { describeVerdict, sameVerdict } from './verdict.ts'
 
 /** Path of the generated page. */
-export const PAGE = join(import.meta.dirname, '../../../../docs/measurements/malformed-input.md')
+export const PAGE = join(import.meta.dirname, '../../../measurements/malformed-input.md')
 
 /** Default numbers of packets and streams in a corpus. */
 export const DEFAULT_PACKETS = 2000
@@ -46,7 +46,7 @@ async function made(check: boolean): Promise<number> {
   if (!check) writeFileSync(PAGE, page)
   else if (isStale)
     console.log(
-      'docs/measurements/malformed-input.md is not what the peers do: run node tests/programs/interop/src/verdicts.mjs',
+      'tests/measurements/malformed-input.md is not what the peers do: run node tests/programs/interop/src/verdicts.mjs',
     )
   console.log(`${results.length} inputs of the rows, ${problems.length} with a verdict that is not expected`)
   return problems.length > 0 || (check && isStale) ? 1 : 0

@@ -1,7 +1,7 @@
 // Sends the same malformed input to memberlist and to hearsay, and compares their behaviour.
 //
 //   node tests/programs/interop/src/verdicts.mjs                        plays every row and writes
-//                                                              docs/measurements/malformed-input.md
+//                                                              tests/measurements/malformed-input.md
 //   node tests/programs/interop/src/verdicts.mjs --check                plays every row; fails when the page says
 //                                                                       something else
 //   node tests/programs/interop/src/verdicts.mjs --count N --seed S     sends N generated packets and a quarter as many

@@ -24,7 +24,7 @@ describe('the listed malformed inputs', () => {
     expect(kinds.filter((kind) => !played.has(kind))).toEqual([])
   })
 
-  it('are handled by Go and hearsay as docs/measurements/malformed-input.md documents', async () => {
+  it('are handled by Go and hearsay as tests/measurements/malformed-input.md documents', async () => {
     const results = await runRows(rows)
     expect(results.filter(({ problem }) => problem !== undefined).map(describeProblem)).toEqual([])
     expect(verdictsPage(results)).toBe(readFileSync(PAGE, 'utf8'))

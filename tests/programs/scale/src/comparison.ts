@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { bundleReleased } from '../../../kit/releases.ts'
 import { grouped, table } from '../../../kit/reports/table.ts'
 
-const PAGE = 'docs/measurements/sizing.md'
+const PAGE = 'tests/measurements/sizing.md'
 const BASELINE = '459834f2'
 const ROUNDS = 3
 /** No further round begins if it would probably end after this time. */

@@ -1,9 +1,9 @@
-/** Records the result of `crowd` in docs/measurements/many-members.md. */
+/** Records the result of `crowd` in tests/measurements/many-members.md. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
 import type { Outcome } from './crowd.ts'
 
-const PAGE = 'docs/measurements/many-members.md'
+const PAGE = 'tests/measurements/many-members.md'
 
 /** Replaces the first table of the page. `npm run figures` aligns its columns. */
 export function writeCrowdTable(outcome: Outcome, processes: number, formedAfterMs: number): void {

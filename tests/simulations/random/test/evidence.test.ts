@@ -205,7 +205,7 @@ describe('pooled runs', () => {
 })
 
 describe('evidence pages', () => {
-  const published = join(import.meta.dirname, '../../../../docs/measurements/experiments')
+  const published = join(import.meta.dirname, '../../../measurements/experiments')
 
   it.each([[[]], [['--workers', '1']], [['--share', '10']]])('are published after a complete run: %j', (args) =>
     expect(readOptions(args).pages).toBe(published),

@@ -68,14 +68,14 @@ describe('the swarm results file', () => {
     expect(() => readResults(join(file, '..'), key)).toThrow(UsageError)
   })
 
-  it('can be read as published, and agrees with docs/measurements/simulation.md', () => {
+  it('can be read as published, and agrees with tests/measurements/simulation.md', () => {
     const file = newFile()
     readResults(file, key)
-    const text = readFileSync(join(import.meta.dirname, '../../../../docs/measurements/swarm.jsonl'), 'utf8')
+    const text = readFileSync(join(import.meta.dirname, '../../../measurements/swarm.jsonl'), 'utf8')
     appendFileSync(file, text)
     const { sources, profile, maxNodes } = JSON.parse(text.split('\n')[0]!) as SwarmResults
     const entries = readResults(file, { sources, profile, maxNodes })
-    const page = readFileSync(join(import.meta.dirname, '../../../../docs/measurements/simulation.md'), 'utf8')
+    const page = readFileSync(join(import.meta.dirname, '../../../measurements/simulation.md'), 'utf8')
     const told = /no law broken\*\*: seeds (1 to [\d,]+)/.exec(page)?.[1]
     expect(spansText(disjoint(entries))).toBe(told?.replaceAll(',', ''))
     expect(entries.flatMap(({ breaks }) => breaks)).toEqual([])

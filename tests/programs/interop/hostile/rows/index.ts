@@ -1,4 +1,4 @@
-/** Every input of docs/measurements/malformed-input.md. */
+/** Every input of tests/measurements/malformed-input.md. */
 import { bodyRows } from './bodies.ts'
 import type { Case } from './case.ts'
 import { claimRows } from './claims.ts'

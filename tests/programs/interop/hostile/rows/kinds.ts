@@ -1,4 +1,4 @@
-/** Categories of inputs, in the order of docs/measurements/malformed-input.md. */
+/** Categories of inputs, in the order of tests/measurements/malformed-input.md. */
 export const kinds = [
   // Packets.
   'empty packet',

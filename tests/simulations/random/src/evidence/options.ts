@@ -12,7 +12,7 @@ export interface ExperimentOptions {
   readonly share: number
   /** Number of worker processes; 0 runs everything in this process. Default: the number of cores, at most 4. */
   readonly workers: number
-  /** Folder for pages and plots: `docs/measurements/experiments` for full runs, otherwise the same as `runs`. */
+  /** Folder for pages and plots: `tests/measurements/experiments` for full runs, otherwise the same as `runs`. */
   readonly pages: string
   /** Folder for the logs of individual runs. */
   readonly runs: string
@@ -41,7 +41,7 @@ export function readOptions(args: readonly string[]): ExperimentOptions {
     smoke,
     share,
     workers,
-    pages: isWhole ? join(root, 'docs', 'measurements', 'experiments') : runs,
+    pages: isWhole ? join(root, 'tests', 'measurements', 'experiments') : runs,
     runs,
   }
 }

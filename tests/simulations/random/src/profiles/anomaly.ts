@@ -25,7 +25,7 @@ const delay = logNormal({ medianMs: 0.25, p99Ms: 1 })
 
 /**
  * Assumed time to read one packet, which the paper does not give. memberlist takes 0.047 ms for a full one in
- * docs/measurements/speed.md.
+ * tests/measurements/speed.md.
  */
 export const READING_MS = 0.05
 
