@@ -7,7 +7,7 @@ import { figure, table } from '../../../kit/reports/table.ts'
 import { sourcesOf } from '../src/evidence/commit.ts'
 import { KeptRuns } from '../src/evidence/kept-runs.ts'
 import { readOptions } from '../src/evidence/options.ts'
-import { type Evidence, holds, writeEvidence } from '../src/evidence/page.ts'
+import { type Evidence, holds, writeEvidence, writeFullReport } from '../src/evidence/page.ts'
 import { job, runAll } from '../src/evidence/pool.ts'
 import { digest } from '../src/evidence/run-log.ts'
 import { subjects } from '../src/evidence/subjects.ts'
@@ -93,14 +93,7 @@ describe('evidence pages', () => {
     writeEvidence(folder, evidence())
     writeEvidence(folder, evidence({ id: 'e9', title: 'Less', checks: [{ what: 'mean', found: 9, low: 0, high: 1 }] }))
     const page = readFileSync(join(folder, 'address-change.md'), 'utf8')
-    for (const part of [
-      '# Nothing',
-      '1 of 1 bands hold',
-      '![All](address-change-all.svg)',
-      '| mean',
-      '| p99 ',
-      'A reason.',
-    ])
+    for (const part of ['# Nothing', '1 of 1 bands hold', '![All](address-change-all.svg)', '## Figures', 'A reason.'])
       expect(page).toContain(part)
     expect(readFileSync(join(folder, 'mass-join.md'), 'utf8')).toContain('OUTSIDE')
     const rows = readFileSync(join(folder, 'README.md'), 'utf8')
@@ -110,6 +103,21 @@ describe('evidence pages', () => {
     expect(rows[0]).toContain('0 of 1 bands hold')
     expect(rows[1]).toContain('[Nothing](address-change.md)')
     expect(readFileSync(join(folder, 'address-change-all.svg'), 'utf8')).toBe('<svg/>')
+  })
+
+  it('leave unselected rows and tables, the checks that are inside their bands and the traces to the full report', () => {
+    const folder = mkdtempSync(join(tmpdir(), 'evidence-'))
+    folders.push(folder)
+    const tables: Evidence['tables'] = [
+      { heading: 'Main', columns: ['n'], rows: [['shown'], ['omitted']], onPage: ([n]) => n === 'shown' },
+      { heading: 'Details', columns: ['n'], rows: [[1]], onPage: false },
+    ]
+    writeEvidence(folder, evidence({ tables }))
+    const page = readFileSync(join(folder, 'address-change.md'), 'utf8')
+    const full = readFileSync(writeFullReport(folder, evidence({ tables })), 'utf8')
+    const parts = ['shown', 'omitted', '## Details', '| mean', '| abc']
+    expect(parts.filter((part) => page.includes(part))).toEqual(['shown'])
+    expect(parts.filter((part) => full.includes(part))).toEqual(parts)
   })
 })
 

@@ -49,6 +49,7 @@ const deceivedRuns = ({ results }: Result): number => results.filter(({ deceived
 function moveTable(swept: readonly Result[]): Table {
   return {
     heading: 'Results by policy',
+    onPage: ([members, , , , awayS]) => members !== '10' && awayS !== 20,
     columns: [
       'members',
       { heading: 'others', align: 'left' },

@@ -40,6 +40,7 @@ export function report(
     tables: [
       {
         heading: 'Published and found',
+        onPage: ([, k]) => k === '1' || k === '3',
         columns: [
           { heading: 'epidemic', align: 'left' },
           'k',
@@ -74,6 +75,7 @@ export function report(
       },
       {
         heading: 'The queue',
+        onPage: false,
         columns: ['k', 's model', 's found', 'm found', 't_ave', 't_last'],
         rows: queued.map((cell) => [
           String(cell.k),

@@ -2,7 +2,7 @@
 
 import { figure } from '../../../../kit/reports/table.ts'
 import { type ExperimentOptions, readOptions } from './options.ts'
-import { type Evidence, holds, writeEvidence } from './page.ts'
+import { type Evidence, holds, writeEvidence, writeFullReport } from './page.ts'
 import { subjectOf } from './subjects.ts'
 import { range, standing } from './verdict.ts'
 
@@ -19,6 +19,7 @@ export async function runExperiment(
   const evidence = await experiment(options)
   writeEvidence(options.pages, evidence)
   tell(evidence)
+  console.log(`full report: ${writeFullReport(options.runs, evidence)}`)
   const subject = subjectOf(evidence.id)
   console.log(`${subject}: ${figure((performance.now() - started) / 1000)} s; ${options.pages}/${subject}.md`)
   return holds(evidence) ? 0 : 1

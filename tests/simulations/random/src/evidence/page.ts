@@ -1,4 +1,4 @@
-/** Renders an experiment's page: its purpose, parameters, results, checks, and the command that reproduces it. */
+/** Renders an experiment's page, with its method and main results, and its full report, with every table and check. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Cell, Column } from '../../../../kit/reports/table.ts'
@@ -22,7 +22,7 @@ export interface Evidence {
   readonly plots: readonly { readonly name: string; readonly caption: string; readonly svg: string }[]
   /** Tolerance checks for the profiles that reproduce memberlist or a paper. */
   readonly checks: readonly Check[]
-  /** Key figures of hearsay. The command prints them with their targets; the page has only the figures. */
+  /** Key figures of hearsay. The command prints them with their targets. */
   readonly targets: readonly {
     readonly what: string
     readonly found: number
@@ -45,6 +45,8 @@ export interface Table {
   readonly columns: readonly Column[]
   readonly rows: readonly (readonly Cell[])[]
   readonly note?: string
+  /** Selects the rows for the page. `false` leaves the table to the full report. Default: all rows. */
+  readonly onPage?: false | ((row: readonly Cell[]) => boolean)
 }
 
 /** Compares a run that passes messages by reference with the same run using encoded messages. */
@@ -58,9 +60,6 @@ export interface ByteCheck {
 export const holds = ({ checks, bytes = [] }: Evidence): boolean =>
   allHold(checks) && bytes.every(({ byReference, asBytes }) => byReference === asBytes)
 
-const BANDS =
-  'A result passes if it lies in its tolerance band, or if its 99.9 % confidence interval overlaps the band (`within its interval`).'
-
 const TRACES_OF = 'Each digest is the SHA-256 of the trace hashes of one configuration’s runs, in seed order.'
 
 /** Writes `<subject>.md` and its plots into a folder, and regenerates the folder's index. */
@@ -71,8 +70,24 @@ export function writeEvidence(folder: string, evidence: Evidence): void {
   writeFileSync(join(folder, 'README.md'), list(folder))
 }
 
+/** Writes `<subject>-full.md` into a folder, and returns its path. */
+export function writeFullReport(folder: string, evidence: Evidence): string {
+  const { id, title, tables, checks, traces, tracesOf = TRACES_OF, bytes = [] } = evidence
+  const path = join(folder, `${subjectOf(id)}-full.md`)
+  const text = sections([
+    `# ${title}`,
+    ...tables.map(tableSection),
+    sections(['## Tolerance bands', checkTable(checks)]),
+    sections(['## Traces', tracesOf, traceTable(traces), bytes.length > 0 ? byteTable(bytes) : undefined]),
+  ])
+  mkdirSync(folder, { recursive: true })
+  writeFileSync(path, text)
+  return path
+}
+
 function page(evidence: Evidence): string {
-  const { id, title, about, command, parameters, tables, plots, checks, targets, notes, traces, bytes = [] } = evidence
+  const { id, title, about, command, parameters, tables, plots, checks, notes } = evidence
+  const outliers = checks.filter((check) => standing(check) !== 'inside')
   return sections([
     `# ${title}`,
     summary(evidence),
@@ -85,22 +100,17 @@ function page(evidence: Evidence): string {
       ],
       parameters,
     ),
-    ...tables.map(({ heading, columns, rows, note }) => sections([`## ${heading}`, table(columns, rows), note])),
+    ...tables.flatMap(({ onPage = () => true, ...each }) =>
+      onPage ? tableSection({ ...each, rows: each.rows.filter(onPage) }) : [],
+    ),
     ...plots.map(({ name, caption }) => `![${caption}](${subjectOf(id)}-${name}.svg)`),
-    checks.length > 0
-      ? sections(['## Tolerance bands for the faithful profiles', BANDS, checkTable(checks)])
-      : undefined,
-    targets.length > 0 ? sections(['## Key figures of hearsay', keyFigureTable(targets)]) : undefined,
+    outliers.length > 0 ? sections(['## Figures outside their bands', checkTable(outliers)]) : undefined,
     notes.length > 0 ? sections(['## Discussion', ...notes]) : undefined,
-    sections(['## Traces', evidence.tracesOf ?? TRACES_OF, traceTable(traces)]),
-    bytes.length > 0
-      ? sections([
-          'This run was repeated with every message encoded, encrypted, decrypted and decoded:',
-          byteTable(bytes),
-        ])
-      : undefined,
   ])
 }
+
+const tableSection = ({ heading, columns, rows, note }: Table): string =>
+  sections([`## ${heading}`, table(columns, rows), note])
 
 /** Returns the one-line summary, which the index repeats. */
 function summary(evidence: Evidence): string {
@@ -127,12 +137,6 @@ const checkTable = (checks: readonly Check[]): string =>
       range(check),
       standing(check),
     ]),
-  )
-
-const keyFigureTable = (targets: Evidence['targets']): string =>
-  table(
-    [{ heading: 'figure', align: 'left' }, 'value'],
-    targets.map(({ what, found }) => [what, found]),
   )
 
 const traceTable = (traces: Evidence['traces']): string =>
@@ -170,10 +174,10 @@ function list(folder: string): string {
   })
   return sections([
     '# Experiments',
-    'These experiments compare simulated clusters with the results of published papers. Each page names the command that generates it.',
+    'These experiments compare simulated clusters with the results of published papers. Each page has the main results and its command, which also writes a full report to `tests/simulations/random/out`, with every table, every band and the digests of the traces.',
     [
       '- `faithful` members behave as memberlist v0.7.0 or, where a page says so, as the paper describes. `improved`, also labelled “ours”, is the default policy of hearsay.',
-      '- A **band** is the tolerance around a published figure that the faithful profile must meet. The **limit** is the theoretical optimum.',
+      '- A **band** is the tolerance around a published figure that the faithful profile must meet. It also holds if the 99.9 % confidence interval overlaps it (`within its interval`). The **limit** is the theoretical optimum.',
       '- **Bytes give the same trace**: a run that encodes and decodes every packet produces the same trace as one that passes messages by reference.',
     ].join('\n'),
     table(

@@ -88,6 +88,7 @@ class Found {
 function mainTable(found: Found): Table {
   return {
     heading: 'Published, faithful, ours, limit (s)',
+    onPage: ([, loss]) => loss === '0 %' || loss === '30 %',
     columns: [
       'n',
       'loss',
@@ -126,6 +127,7 @@ function gossipTable(found: Found): Table {
   const cells = published.filter(({ size }) => found.sizes.includes(size))
   return {
     heading: 'Gossip alone against computed times (s)',
+    onPage: false,
     columns: ['n', 'p50 table', 'p50', 'p99 table', 'p99', 'last table', 'last', 'last 30 % table', 'last 30 %'],
     rows: cells.map((row) => [
       String(row.size),
@@ -145,6 +147,7 @@ function gossipTable(found: Found): Table {
 function costTable(found: Found): Table {
   return {
     heading: 'Copies for each member, and deliveries missed',
+    onPage: ([, loss]) => loss === '30 %',
     columns: [
       'n',
       'loss',
@@ -267,6 +270,6 @@ function curvePlot(found: Found): string {
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0)
 
 const notes = [
-  '**Why `faithful` is faster than the computed table.** That table comes from a simulation of gossip ticks alone. With the failure detector disabled, the faithful profile matches it (second table). memberlist also piggybacks queued broadcasts on every ping and ack, which adds two packets per second to fifteen, so the same copies are sent in 15/17 of the time. The band of faithful is the table times 15/17, ± 10 %; the model needs a term 2/T beside f/T_g.',
+  '**Bands.** They come from a table of times computed by a simulation of gossip ticks alone. With the failure detector disabled, the faithful profile matches it within 10 %. memberlist also piggybacks queued broadcasts on every ping and ack, which adds two packets per second to fifteen, so the same copies are sent in 15/17 of the time. The band of faithful is the table times 15/17, ± 10 %; the model needs a term 2/T beside f/T_g.',
   '**hearsay.** An update is forwarded within 5 ms at every hop instead of at the next tick, with the same number of copies.',
 ]

@@ -111,6 +111,7 @@ function latencyTable(found: Found, what: 'first' | 'full'): Table {
 function otherTable(found: Found): Table {
   return {
     heading: 'Other measurements',
+    onPage: false,
     columns: [
       { heading: 'configuration', align: 'left' },
       'full − first, median (s)',
@@ -135,6 +136,7 @@ function otherTable(found: Found): Table {
 function countTable(swept: readonly Result[]): Table {
   return {
     heading: 'First detection of improved, by how many are blocked (s)',
+    onPage: false,
     columns: ['C', 'samples', 'median', 'p99'],
     rows: sorted(swept.map(({ cell }) => cell.count)).map((count) => {
       const samples = new Found(swept.filter(({ cell }) => cell.count === count)).samples('improved', 'first')

@@ -59,6 +59,7 @@ const meanPair = ({ results }: Result, index: number): number | undefined => {
 function timeTable(swept: readonly Result[]): Table {
   return {
     heading: 'Until all see all, published, faithful, ours, limit (s)',
+    onPage: ([size]) => size !== '500',
     columns: [
       'N',
       'within',
@@ -102,6 +103,7 @@ function timeTable(swept: readonly Result[]): Table {
 function costTable(swept: readonly Result[]): Table {
   return {
     heading: 'Cost',
+    onPage: ([size]) => size === '1000',
     columns: [
       'N',
       'within',

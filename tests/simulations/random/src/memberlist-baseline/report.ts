@@ -128,6 +128,7 @@ function falseTable(found: Found): Table {
 function durationTable(found: Found): Table {
   return {
     heading: 'Packets a second by D',
+    onPage: false,
     columns: ['D (ms)', ...found.names.flatMap((profile) => [`${profile} memberlist`, `${profile} hearsay`])],
     rows: found.durationsMs.map((durationMs) => [
       String(durationMs),

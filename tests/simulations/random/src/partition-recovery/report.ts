@@ -63,6 +63,7 @@ function nearlyAll({ results }: Result): number | undefined {
 function healTable(swept: readonly Result[]): Table {
   return {
     heading: 'Faithful, its applications, ours, limit',
+    onPage: ([split, length]) => split === '90/10' || (split === '50/50' && length === '600 s'),
     columns: [
       { heading: 'split', align: 'left' },
       'length',

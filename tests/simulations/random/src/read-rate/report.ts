@@ -109,6 +109,7 @@ function sumTable(found: Found): Table {
 function placeTable(found: Found): Table {
   return {
     heading: 'By cell',
+    onPage: false,
     columns: [
       { heading: 'D, I (ms)', align: 'left' },
       { heading: 'configuration', align: 'left' },

@@ -27,6 +27,7 @@ export function report(cells: readonly Cell[], bytes: readonly ByteCheck[]): Evi
     tables: [
       {
         heading: 'What happened',
+        onPage: false,
         columns: [
           'n',
           { heading: 'load', align: 'left' },
