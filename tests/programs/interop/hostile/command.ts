@@ -9,7 +9,7 @@ import { Probe } from './probe.ts'
 import { rows } from './rows/index.ts'
 import { type CorpusResult, replay, runCorpus, type Surprise } from './run-corpus.ts'
 import { describeVerdicts, type RowResult, runRows } from './run-rows.ts'
-import { verdictsPage } from './table.ts'
+import { allVerdicts, verdictsPage } from './table.ts'
 import { describeVerdict, sameVerdict } from './verdict.ts'
 
 /** Path of the generated page. */
@@ -25,6 +25,7 @@ export async function main(args: readonly string[]): Promise<number> {
     args: [...args],
     allowPositionals: true,
     options: {
+      all: { type: 'boolean' },
       check: { type: 'boolean' },
       count: { type: 'string' },
       seed: { type: 'string' },
@@ -34,6 +35,10 @@ export async function main(args: readonly string[]): Promise<number> {
   if (values.replay !== undefined) return await replayed(values.replay, positionals)
   if (values.count !== undefined || values.seed !== undefined)
     return await sent(Number(values.seed ?? 1), Number(values.count ?? DEFAULT_PACKETS))
+  if (values.all) {
+    console.log(allVerdicts(await runRows(rows)))
+    return 0
+  }
   return await made(values.check === true)
 }
 

@@ -4,6 +4,7 @@
 //                                                              tests/measurements/malformed-input.md
 //   node tests/programs/interop/src/verdicts.mjs --check                plays every row; fails when the page says
 //                                                                       something else
+//   node tests/programs/interop/src/verdicts.mjs --all                  prints every row with both responses
 //   node tests/programs/interop/src/verdicts.mjs --count N --seed S     sends N generated packets and a quarter as many
 //                                                                       streams
 //   node tests/programs/interop/src/verdicts.mjs --replay GROUP INPUT…  sends inputs as a failure printed them

@@ -1,4 +1,4 @@
-/** Every input of tests/measurements/malformed-input.md. */
+/** Every listed input. */
 import { bodyRows } from './bodies.ts'
 import type { Case } from './case.ts'
 import { claimRows } from './claims.ts'

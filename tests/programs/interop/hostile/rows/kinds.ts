@@ -1,4 +1,4 @@
-/** Categories of inputs, in the order of tests/measurements/malformed-input.md. */
+/** Categories of inputs. */
 export const kinds = [
   // Packets.
   'empty packet',
