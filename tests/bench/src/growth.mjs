@@ -74,12 +74,15 @@ function page(sections, { node, go, cpu, libraries, pairs }) {
   return parts.join('\n')
 }
 
+/** The plots have all sizes, and the tables only these. */
+const TABLE_SIZES = [100, 10_000]
+
 /** Formats the section of one operation: a plot and a table. */
 const section = (id, title, rows) =>
   [
     `## ${title}`,
     '',
-    `![${title}: time against the size of the ring](plots/ring-${id}.svg)`,
+    `![Time against the size of the ring](plots/ring-${id}.svg)`,
     '',
     ...markdown([['instances', ...headings(rows)], ...lines(rows)], () => true),
     '',
@@ -100,7 +103,7 @@ const tokensOf = (rows) => [...new Set(rows.map(({ tokens }) => tokens))]
 const headings = (rows) => tokensOf(rows).flatMap((tokens) => [`Go, ${tokens} tokens`, 'hearsay', 'ratio'])
 
 const lines = (rows) =>
-  [...new Set(rows.map(({ instances }) => instances))].map((instances) => [
+  TABLE_SIZES.filter((size) => rows.some(({ instances }) => instances === size)).map((instances) => [
     instances.toLocaleString('en'),
     ...tokensOf(rows).flatMap((tokens) => {
       const row = rows.find((each) => each.instances === instances && each.tokens === tokens)

@@ -6,19 +6,25 @@ import { markdown, markdownTable } from './table.mjs'
 
 const page = join(import.meta.dirname, '..', '..', 'measurements', 'speed.md')
 
+/** Selects the rows of each group with the median and with the highest ratio. */
+const medianAndWorst = (rows) =>
+  [...new Set(rows.map(({ group }) => group))].flatMap((name) => {
+    const sorted = rows.filter(({ group }) => group === name).sort((a, b) => a.ratio - b.ratio)
+    return [...new Set([sorted[(sorted.length - 1) >> 1], sorted.at(-1)])]
+  })
+
 /** Writes the page. */
 export function writePage({ rows, environment, packages }) {
   const { node, go, cpu, libraries, pairs } = environment
   const parts = [
     '# Speed',
     '',
-    'This page compares the codec, membership and rings of hearsay with Go, on the same inputs in one run. The ratio is hearsay’s time (or memory)',
-    "divided by Go's, the median of the pairs. Compare ratios only within one run; absolute times depend on the machine. The command is",
-    '`npm run bench -- --write`, and [bench](../bench/README.md) has the method. [Ring growth](ring-growth.md) has the cost of larger rings, and [sharded state](sharding-speed.md) that of `shardedState`.',
+    'This page compares the codec, membership and rings of hearsay with Go, on the same inputs. It shows the median and the worst item',
+    'of each group, by ratio. `npm run bench -- --write` prints all items, and [bench](../bench/README.md#method) has the method.',
     '',
     `Node ${node}, ${go}, ${libraries.join(', ')}; ${cpu}; ${pairs} pairs.`,
     '',
-    ...markdownTable(rows, '95 % interval'),
+    ...markdownTable(medianAndWorst(rows), '95 % interval'),
     '',
     '## Packages',
     '',

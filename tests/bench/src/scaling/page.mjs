@@ -45,20 +45,26 @@ export function print(rows, environment) {
   console.log([about(environment), '', ...aligned(linesOf(rows), isNumber)].join('\n'))
 }
 
+/** The page lists the rows that grow by over twice the expected factor, or that block the event loop for longer. */
+const LONG_TURN_NS = 50e6
+const isNotable = ({ ratio, expected, turn }) => ratio > 2 * expected || turn > LONG_TURN_NS
+
 /** Writes the page, without aims. */
 export function writePage(rows, environment) {
+  const notable = rows.filter(isNotable)
   const parts = [
     '# Cost as collections grow',
     '',
     'This page times the public calls, HTTP routes, pages and commands at a usual size, and at a large size that is ten times that.',
     'Times are CPU time. Growth is large divided by usual. The expected growth is 10 if the input or the result is the whole collection, and otherwise 1.',
-    'The rows that exceed it most come first. The longest turn is the longest time for which the event loop was blocked at the large size.',
-    'The command is `npm run bench -- --scaling --write`, and',
-    '[bench](../bench/README.md#scaling) has the method.',
+    'The longest turn is the longest time for which the event loop was blocked at the large size.',
+    '',
+    `Of ${rows.length} cases, these ${notable.length} grow by over twice the expected factor, or have a turn of over 50 ms.`,
+    '`npm run bench -- --scaling --write` prints all cases, and [bench](../bench/README.md#scaling) has the method.',
     '',
     about(environment),
     '',
-    ...markdown(withoutTargets(linesOf(rows)), isNumber),
+    ...markdown(withoutTargets(linesOf(notable)), isNumber),
   ]
   writeFileSync(page, `${parts.join('\n')}\n`)
 }
