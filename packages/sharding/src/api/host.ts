@@ -47,7 +47,7 @@ export class Host {
     this.#claims = new Claims(node, shards)
     this.#outgoing = new Outgoing(node, shards, this.#claims)
     this.departure = new Departure(shards, this.#outgoing, this.#claims)
-    this.#incoming = new Incoming(node, shards)
+    this.#incoming = new Incoming(node, shards, this.#claims)
   }
 
   /** Registers the request handlers, and returns the functions that remove them. */

@@ -21,9 +21,7 @@ export const simulations: readonly SampledSimulation[] = [
   { line: 'replicas --faults', gate: 1, nightly: 40 },
   { line: 'replicas --handover', gate: 2, nightly: 80 },
   { line: 'replicas --handover --faults', gate: 2, nightly: 80 },
-  // Seed 2 finds an open fault: a shard that returns through a crashed receiver is loaded before its copy is taken
-  // back.
-  { line: 'sharding', gate: 1, nightly: 20 },
+  { line: 'sharding', gate: 2, nightly: 20 },
   { line: 'durability', gate: 3, nightly: 30 },
   { line: 'clocks', gate: 4, nightly: 100 },
   { line: 'ticks', gate: 1, nightly: 6 },
