@@ -4,8 +4,11 @@ import type { Application } from './application.ts'
 import type { ClusterMember } from './composed-member.ts'
 import type { Ledger } from './ledger.ts'
 
-/** Time from the join of a restarted process within which ring requests succeed. */
-const FAILOVER_MS = 500
+/**
+ * Time from a restarted process's first contact within which ring requests succeed. The contact can be gossip for its
+ * old name, which precedes its first member list by up to half a second.
+ */
+const FAILOVER_MS = 1000
 const KEYS = Array.from({ length: 12 }, (_, index) => `${index}-tenant`)
 
 /** Times the ring requests that the survivors of a crash make when the restarted process joins. */
