@@ -89,8 +89,10 @@ it.each([
   expect(status).toBe(0)
 })
 
-it('an unexpanded variable in the seeds causes a warning', async () => {
-  expect((await check('memberlist:\n  join_members: $SEEDS\n')).err).toMatch(/-config.expand-env=true.*SEEDS_MISSING/)
+it('an unexpanded variable in the seeds is refused with its remedy', async () => {
+  const { status, err } = await check('memberlist:\n  join_members: $SEEDS\n')
+  expect(err).toMatch(/^x.yaml:2: .*contains a variable; set -config.expand-env=true/)
+  expect(status).not.toBe(0)
 })
 
 it.each([

@@ -339,7 +339,9 @@ function readSettings(
     }
     if (isOfServer(path, texts, entry))
       return void ignored.unshift(`${path} (the server's own; set -${name} for this member)`)
-    if (!missingOn && texts.some((text) => text.includes('${')))
+    // No seed contains a dollar sign, but a password may.
+    const variableStart = SEED_LISTS.includes(name) ? '$' : '${'
+    if (!missingOn && texts.some((text) => text.includes(variableStart)))
       return complain(line, path, 'contains a variable; set -config.expand-env=true to expand it')
     const gap = SEED_LISTS.includes(name)
       ? gapInSeeds(
@@ -393,8 +395,6 @@ function gapInSeeds(
     const names = [...new Set(missing.map(({ name }) => name))].slice(0, MAX_SHOWN_PROBLEMS).join(', ')
     return `the environment has no value for ${names}, ${consequence}; set it`
   }
-  if (!missing && seeds.some((seed) => seed.includes('$')))
-    return `contains a variable, ${consequence}; set -config.expand-env=true to expand it`
   const isOnPurpose = value.kind === 'scalar' ? value.text === '' : value.kind === 'list' && value.items().length === 0
   if (isOnPurpose || seeds.some((seed) => /[^\s,]/.test(seed))) return undefined
   return `has no value, ${consequence}; list the members to join, or write [] to start alone on purpose`

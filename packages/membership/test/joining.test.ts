@@ -171,7 +171,7 @@ describe('a join over many addresses', () => {
       () => false,
     )
     expect((await joinSeeds([text], host, undefined)).seeds).toEqual([
-      { seed: text, ok: false, reason: expect.stringContaining(hint) },
+      expect.objectContaining({ seed: text, ok: false, reason: expect.stringContaining(hint) }),
     ])
   })
 })

@@ -133,7 +133,7 @@ it('releases the streams of a client that disappears with pipelined requests', a
   const socket = send(edge, `GET /rooms/${room}/quiet HTTP/1.1\r\nHost: test\r\n\r\n`.repeat(3))
   await once(socket, 'data')
   socket.destroy()
-  await cluster.idle()
+  await expect(cluster.idle()).resolves.toBeUndefined()
 })
 
 it('releases the stream of a WebSocket client with a backlog that ends, and then disappears', async () => {
