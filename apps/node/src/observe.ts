@@ -4,7 +4,7 @@ import { asUnixMs, KvStore } from '@hearsay/kv'
 import type { Member } from '@hearsay/membership'
 import { memberOf, statuses } from '@hearsay/membership/internal'
 import { partitionRingDesc, RingView, ringDesc } from '@hearsay/ring'
-import { propagationDelayTracker, replicaDesc } from '@hearsay/ring/internal'
+import { propagationDelayTracker, replicaDesc, silencesOf } from '@hearsay/ring/internal'
 import {
   type Checks,
   cancellable,
@@ -145,6 +145,6 @@ export class Observation {
    */
   ring(key: string): RingView | undefined {
     const ring = this.kv.entry(key)?.codecId === ringDesc.codecId ? this.kv.get(key, ringDesc) : undefined
-    return ring && new RingView(ring, asUnixMs(nodeClock.wallNow()), { key })
+    return ring && new RingView(ring, asUnixMs(nodeClock.wallNow()), { key, silences: silencesOf(this.#members) })
   }
 }

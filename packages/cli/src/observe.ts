@@ -11,6 +11,7 @@ import {
   ringDesc,
   type ValueType,
 } from '@hearsay/node'
+import { silencesOf } from '@hearsay/ring/internal'
 import { keyColumns, ringTable } from './api-commands.ts'
 import type { Connection } from './connection.ts'
 import { CommandError, exitCodes } from './errors.ts'
@@ -118,10 +119,12 @@ function ringsOf(seen: Observation | undefined, stored: Stored, config: Config):
     liveMembers: members.filter(({ status }) => status === 'alive'),
     nowMs: wallNow(),
   }
+  const silences = silencesOf(members)
   return evaluateRings(state, config).map(({ key, reading }) => {
     const store = stored.rings.has(key) ? stored.blockOf(key)?.store : undefined
     // Unlike the evaluated view, this one also lists the instances in excluded zones.
-    return { ...ringViewJson(key, new RingView(state.rings.get(key)!, state.nowMs, reading)), ...(store && { store }) }
+    const view = new RingView(state.rings.get(key)!, state.nowMs, { ...reading, silences })
+    return { ...ringViewJson(key, view), ...(store && { store }) }
   })
 }
 

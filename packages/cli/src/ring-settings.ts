@@ -4,6 +4,7 @@ import type { Config } from '@hearsay/config'
 import { type Product, parseDuration } from '@hearsay/config/internal'
 import type { UnixMs } from '@hearsay/kv'
 import { type Reading, type RingDesc, RingView, type RingViewOptions } from '@hearsay/ring'
+import { silencesOf } from '@hearsay/ring/internal'
 import { CommandError, exitCodes } from './errors.ts'
 
 /** The ring options, as parsed by commander. Each list item is `VALUE` or `RING=VALUE`. */
@@ -112,10 +113,12 @@ export function evaluateRings(
   const { servers } = config
   const ringKeys = [...state.rings.keys()].sort()
   const cluster: ClusterFacts = { ...state, ringKeys, servers, product: overrides.product ?? servers?.product }
+  const silences = silencesOf(state.members)
   return ringKeys.map((key) => {
     const ring = state.rings.get(key)!
     const configured = ringSettings(config, key, overrides)
-    const view = (reading: Reading): RingView => new RingView(ring, state.nowMs, { ...configured, ...reading })
+    const view = (reading: Reading): RingView =>
+      new RingView(ring, state.nowMs, { ...configured, ...reading, silences })
     return evaluateRing({ key, configured, gossiped: state.storedRings.has(key) ? undefined : ring, view }, cluster)
   })
 }

@@ -34,6 +34,8 @@ it('Predecessors replaces exactly the entries of stopped processes at its addres
     member: () => ({ address: HERE, isLive: false, isOurs: true }),
     isRunElsewhere: () => true,
     sharesAddress: () => false,
+    allowsPause: () => false,
+    watchReaders: () => () => {},
     watch: () => () => {},
   }
   fc.assert(

@@ -11,6 +11,7 @@ import { runs } from '../../../vitest.runs.ts'
 import { DelayTracker } from '../src/api/delay-tracker.ts'
 import { Ring } from '../src/api/ring.ts'
 import { RingCache } from '../src/api/ring-cache.ts'
+import { pauseEndMs } from '../src/instances/heartbeat-pause.ts'
 import { InstanceState } from '../src/instances/instance-desc.ts'
 import { ENDED_MARK, markIn, markOfMember, withMark } from '../src/instances/marks.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
@@ -194,7 +195,7 @@ it('LateHeartbeats has one timer while there is a suspect and a ring, and none a
   await fc.assert(
     fc.asyncProperty(history('suspect', 'alive', 'fail', 'update', 'store', 'delete', 'wait'), async (steps) => {
       const system = new VirtualSystem()
-      const late = new LateHeartbeats({ nameIfAlive: () => undefined }, () => {}, system)
+      const late = new LateHeartbeats('self', { nameIfAlive: () => undefined }, () => {}, system)
       const [suspects, keys] = [new Set<string>(), new Set<string>()]
       for (const { action, pick } of steps) {
         if (action === 'wait') await system.advance(5000)
@@ -270,7 +271,7 @@ it('SilenceWatch reports exactly the entries that it has seen unchanged for too 
   fc.assert(
     fc.property(history('heartbeat', 'remove', 'wait', 'wait'), (steps) => {
       const system = new VirtualSystem()
-      const watch = new SilenceWatch(system, undefined)
+      const watch = new SilenceWatch(system, undefined, pauseEndMs)
       const seenAt = new Map<string, number>()
       let stored = RingDesc.empty
       watch.silentFor(50, stored, at(0))

@@ -16,7 +16,12 @@ it.each<[string, (late: LateHeartbeats) => void]>([
   const system = new VirtualSystem()
   const names = [undefined, 'late', 'ahead', 'punctual', 'left']
   const probed: string[][] = []
-  const late = new LateHeartbeats({ nameIfAlive: (mark) => names[mark] }, (all) => probed.push([...all].sort()), system)
+  const late = new LateHeartbeats(
+    'self',
+    { nameIfAlive: (mark) => names[mark] },
+    (all) => probed.push([...all].sort()),
+    system,
+  )
   const entry = (mark: number | undefined, ageSeconds: number, state?: 'LEFT') =>
     I(system.epoch / 1000 - ageSeconds, state, [], { versions: withMark(undefined, mark) })
   const ignored = { punctual: entry(3, 10), left: entry(4, 60, 'LEFT'), dead: entry(5, 60), go: entry(undefined, 60) }

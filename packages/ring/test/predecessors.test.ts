@@ -38,6 +38,8 @@ function setUp(story: Story) {
     member: (name) => (name === ME ? { ...dead, isLive: true } : story.member),
     isRunElsewhere: () => story.member?.isLive === true,
     sharesAddress: () => story.member?.isLive === true,
+    allowsPause: () => false,
+    watchReaders: () => () => {},
     watch(_, watcher) {
       watchers.add(watcher)
       return () => watchers.delete(watcher)

@@ -122,12 +122,14 @@ describe('watchDeaths', () => {
     expect((await startInstance(new Members(), 'member', 'one', false)).entry().versions.size).toBe(0)
   })
 
-  it('neither writes nor follows members after close()', async () => {
+  it('unmarks closed instances in close(), and then neither writes nor follows members', async () => {
     const members = new Members()
     const { ring, deaths, entry } = await startInstance(members, 'member', 'one')
-    const [before, { version }] = [entry(), deaths]
     await ring.close()
     deaths.close()
+    await members.wait(1)
+    const [before, { version }] = [entry(), deaths]
+    expect(markIn(before.versions)).toBeUndefined()
     await members.finish((await startMember(members, 'other')).parts.memberlist.leave())
     await members.wait(1000)
     expect([entry().timestamp, deaths.version]).toEqual([before.timestamp, version])

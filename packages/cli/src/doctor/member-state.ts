@@ -3,7 +3,7 @@ import type { EntryFacts, MemberFacts } from '@hearsay/admin/internal'
 import { decodeFullState } from '@hearsay/kv/internal'
 import { memberOf, statuses } from '@hearsay/membership/internal'
 import { type PartitionRingDesc, partitionRingDesc, type RingDesc, ringDesc } from '@hearsay/ring'
-import { decodeRing } from '@hearsay/ring/internal'
+import { decodeRing, pauseEndMs } from '@hearsay/ring/internal'
 import type { PushPull } from '@hearsay/wire'
 
 /** Maximum number of rings read from one member. */
@@ -55,8 +55,9 @@ export function partitionRingsIn({ userState }: PushPull): readonly (readonly [s
 
 export function entriesOf(ring: RingDesc): ReadonlyMap<string, EntryFacts> {
   const entries = new Map<string, EntryFacts>()
-  ring.forEach((id, { timestamp, isTombstone }) => {
-    entries.set(id, { heartbeatAtMs: Number(timestamp) * 1000, isRemoved: isTombstone })
+  ring.forEach((id, entry) => {
+    // A copy is not outdated while the pause after its heartbeat lasts.
+    entries.set(id, { heartbeatAtMs: pauseEndMs(entry), isRemoved: entry.isTombstone })
   })
   return entries
 }

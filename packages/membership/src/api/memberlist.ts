@@ -920,8 +920,9 @@ export class Memberlist {
     const { delegates } = this.#listeners
     const { ip, port } = parseAddress(listening.advertised)!
     const budgetBytes = transport.packetBudgetBytes
+    const delegateMax = versions.delegateMax || (this.parts.rings?.delegateMax ?? 0)
     return new Machine({
-      self: { name, address: mapsAddress ? mappedIp(ip) : ip, port, meta, versions },
+      self: { name, address: mapsAddress ? mappedIp(ip) : ip, port, meta, versions: { ...versions, delegateMax } },
       bindPort: parseAddress(listening.bound)!.port,
       isOwnEndpoint: ownEndpoints(listening, system.hostAddresses),
       tuning,

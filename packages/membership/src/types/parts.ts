@@ -36,6 +36,8 @@ interface MeasuredPart extends Part {
 }
 
 export interface RingsPart extends Part {
+  /** The highest delegate protocol to advertise, unless the application has a delegate protocol of its own. */
+  readonly delegateMax: number | undefined
   /** Connects to the other parts, before the member listens. */
   connect(): void
 }

@@ -22,7 +22,12 @@ import { FORGET_AFTER_TIMEOUTS } from '../instances/stated-settings.ts'
 import { withoutWildcard } from '../instances/wildcard.ts'
 import type { InstanceView } from '../lookup/instance-view.ts'
 import { DEFAULT_HEARTBEAT_TIMEOUT_MS } from '../lookup/view-options.ts'
-import { type MemberDeathWatch, type WatchDeathsOptions, watchDeaths } from '../members/watch-deaths.ts'
+import {
+  IMPLIES_HEARTBEATS,
+  type MemberDeathWatch,
+  type WatchDeathsOptions,
+  watchDeaths,
+} from '../members/watch-deaths.ts'
 import { replicaDesc } from '../mimir/ha-tracker.ts'
 import type { AskInstance } from '../options/ask-instance.ts'
 import {
@@ -91,6 +96,7 @@ interface MemberSupport
 interface RingsPart {
   readonly api: object
   readonly methods: object
+  readonly delegateMax: number | undefined
   connect(): void
 }
 
@@ -217,8 +223,14 @@ export class MemberRings {
       holderOf: (key, id) => this.#moves?.find(key)?.holder(id),
       createReader,
     })
-    memberlist.shutdown.clients.add({ leave: (limit) => this.#leave(limit), close: () => this.close() })
-    memberlist.parts.rings = { api: this, methods: this.methods, connect: () => this.#connect(createReader) }
+    memberlist.shutdown.clients.add({ leave: (limit) => this.#leave(limit), close: () => this.#stop() })
+    memberlist.parts.rings = {
+      api: this,
+      methods: this.methods,
+      // A dskit program may join over its transport at any time, and would read old heartbeats until new ones arrive.
+      delegateMax: writesMarks && !support.isDskitTransport ? IMPLIES_HEARTBEATS : undefined,
+      connect: () => this.#connect(createReader),
+    }
   }
 
   #connect(createReader: (key: string) => Ring): void {
@@ -315,7 +327,15 @@ export class MemberRings {
 
   /** Closes every ring without leaving it, and stops following the memberlist. */
   async close(): Promise<void> {
-    this.#deaths.close()
+    try {
+      await this.#rings.close()
+    } finally {
+      this.#deaths.close()
+    }
+  }
+
+  async #stop(): Promise<void> {
+    this.#deaths.stop()
     await this.#rings.close()
   }
 

@@ -50,6 +50,7 @@ import {
 import { type RingKey, RingView, tokenOf } from '../lookup/ring-view.ts'
 import { RecentMap } from '../lookup/shard-cache.ts'
 import type { RingViewOptions, ViewOptions } from '../lookup/view-options.ts'
+import { silencesFor } from '../members/watch-deaths.ts'
 import type { MoveMetrics, MoveStatus, RingMoves } from '../moves/ring-moves.ts'
 import { missingAsk, READ_TERMS, type RequestTime } from '../options/ask-instance.ts'
 import {
@@ -204,7 +205,12 @@ export class Ring {
     this.#options = settings
     this.#handles = handles ?? { hasDefaultId: false, omitted: [], slots: new InstanceSlots() }
     this.#ownSlot = this.#handles.slots.of(settings.instance.id)
-    this.#viewOptions = { ...settings, deaths: undefined, isZoneAwarenessMissing: settings.zoneAwareness === undefined }
+    this.#viewOptions = {
+      ...settings,
+      deaths: undefined,
+      silences: silencesFor(settings.store),
+      isZoneAwarenessMissing: settings.zoneAwareness === undefined,
+    }
     this.#settingsWatch = new SettingsWatch(settings)
     this.#survey = new RingSurvey(settings)
     this.#monitor = new ReplicaMonitor(settings, (id) => this.view().instance(id))

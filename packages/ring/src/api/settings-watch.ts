@@ -1,4 +1,6 @@
 /** Warns when a running instance has published other ring settings than this program uses. */
+
+import { impliedHeartbeatMs } from '../instances/heartbeat-pause.ts'
 import type { InstanceDesc } from '../instances/instance-desc.ts'
 import { SETTINGS_COMPONENT } from '../instances/marks.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
@@ -10,6 +12,7 @@ import {
   type RingSettings,
   unpackSettings,
 } from '../instances/stated-settings.ts'
+import { silencesFor } from '../members/watch-deaths.ts'
 import { type RingOptions, ringLoggerOf } from '../options/ring-options.ts'
 
 /** Maximum number of different settings that one ring object compares with its own, each of them once. */
@@ -39,13 +42,15 @@ export class SettingsWatch {
     ring.forEachUnlike(before, (id, entry) => this.#compare(id, entry, wallNow))
   }
 
-  #compare(id: string, { versions, isTombstone, timestamp }: InstanceDesc, wallNow: number): void {
-    const { key, instance } = this.#options
+  #compare(id: string, entry: InstanceDesc, wallNow: number): void {
+    const { key, instance, store } = this.#options
+    const { versions, isTombstone } = entry
     const item = versions.get(SETTINGS_COMPONENT)
     if (item === undefined || this.#compared.has(item) || this.#compared.size >= MAX_COMPARED_SETTINGS) return
     const theirs = withDefaults(unpackSettings(item))
     // The entry of a stopped instance, or of this one's previous process, does not show what a program uses now.
-    if (isTombstone || id === instance.id || wallNow - Number(timestamp) * 1000 > theirs.heartbeatTimeoutMs) return
+    const ageMs = wallNow - impliedHeartbeatMs(entry, wallNow, silencesFor(store))
+    if (isTombstone || id === instance.id || ageMs > theirs.heartbeatTimeoutMs) return
     this.#compared.add(item)
     // Packed first, so that both sides are rounded alike.
     const ours = withDefaults(unpackSettings(packSettings(this.#options)))

@@ -3,11 +3,13 @@
  * removal.
  */
 import type { UnixMs } from '@hearsay/kv/contract'
+import { impliedHeartbeatMs, pauseOf } from '../instances/heartbeat-pause.ts'
 import type { InstanceDesc } from '../instances/instance-desc.ts'
-import { HANDOVER_COMPONENT, hasNoData, isOfHearsay } from '../instances/marks.ts'
+import { HANDOVER_COMPONENT, hasNoData, isOfHearsay, markIn } from '../instances/marks.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
 import { asksForReplicas, holdsData } from '../instances/stated-settings.ts'
+import { silencesFor } from '../members/watch-deaths.ts'
 import { type RingOptions, ringLoggerOf } from '../options/ring-options.ts'
 import { nodeSystem } from '../system.ts'
 import { autoForget, type LifecyclerDelegate } from './own-entry.ts'
@@ -35,12 +37,21 @@ export class Forgetter {
       deaths,
     } = this.#options
     if (autoForgetAfterMs === undefined) return next
-    const watch = new SilenceWatch(system, deaths?.marks)
+    const silences = silencesFor(store)
+    // A member that has not seen an instance stop cannot tell when in its pause that was.
+    const lastSeenMs = (entry: InstanceDesc, wallNow: UnixMs): number => {
+      const isKnown = pauseOf(entry) > 0 && silences?.silentSince(markIn(entry.versions)!) !== undefined
+      return impliedHeartbeatMs(entry, wallNow, isKnown ? silences : undefined)
+    }
+    const watch = new SilenceWatch(system, deaths?.marks, lastSeenMs)
     const silentFor = (durationMs: number, ring: RingDesc, wallNow: UnixMs): ReadonlySet<string> => {
       const silent = new Set(watch.silentFor(durationMs, ring, wallNow))
       // Spare other programs' instances while no dskit member is reachable, because their heartbeats cannot arrive.
       if (silent.size > 0) for (const id of store.remembered?.(key) ?? []) silent.delete(id)
-      for (const id of silent) if (!this.#mayExpire(ring.get(id)!)) silent.delete(id)
+      for (const id of silent) {
+        const entry = ring.get(id)!
+        if (!this.#mayExpire(entry) || wallNow - lastSeenMs(entry, wallNow) <= autoForgetAfterMs) silent.delete(id)
+      }
       return autoForgetOnlyHearsay
         ? new Set([...silent].filter((id) => isOfHearsay(id, ring.get(id)!, deaths?.marks)))
         : silent

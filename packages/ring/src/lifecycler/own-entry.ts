@@ -2,6 +2,7 @@
 import { equalBytes } from '@hearsay/encoding/internal'
 import type { UnixMs } from '@hearsay/kv/contract'
 import { encodeInstance } from '../instances/encode.ts'
+import { isPausing, pauseFor, pauseOf, withPause } from '../instances/heartbeat-pause.ts'
 import {
   InstanceDesc,
   InstanceState,
@@ -29,6 +30,8 @@ export interface OwnEntryOptions {
   readonly generator: TokenGenerator
   /** Interval between heartbeats in milliseconds; 0 disables them. */
   readonly heartbeatPeriodMs: number
+  /** @internal Whether heartbeats may pause now. Default: never. */
+  readonly allowsPause?: (() => boolean) | undefined
   /** The item and the tokens of an instance with `handover`, which its moves change. */
   readonly moves?: { readonly mark: bigint; readonly tokens: Uint32Array | undefined } | undefined
 }
@@ -174,7 +177,7 @@ export class OwnEntry {
    * `aheadSeconds` is added to the timestamp of a missing entry.
    */
   #written(ring: RingDesc, place: Place, aheadSeconds: number, wallNow: UnixMs, claims: readonly Claim[] = []) {
-    const { instance, heartbeatPeriodMs, moves } = this.#options
+    const { instance, heartbeatPeriodMs, moves, allowsPause } = this.#options
     const { id, address, zone = '', versions: given = new Map() } = instance
     const versions = moves ? new Map(given).set(HANDOVER_COMPONENT, moves.mark) : given
     const existing = ring.get(id)
@@ -194,6 +197,8 @@ export class OwnEntry {
       ? isNew(before.versions)
       : holdsData({ versions: stated, state: place.state }) || hasNoData(stated)
     const staysNew = wasNew && place.state !== InstanceState.ACTIVE
+    const pause = place.state === InstanceState.ACTIVE ? pauseFor(ring.size) : 0
+    const isPaused = pause > 0 && allowsPause?.() === true
     const entry = new InstanceDesc({
       ...before?.fields(),
       ...(isNewFlag ? { readOnly: this.#readOnly!, readOnlyUpdatedTimestamp: now } : {}),
@@ -205,13 +210,20 @@ export class OwnEntry {
       // Other instances have served a new one's keys until it becomes ACTIVE.
       registeredTimestamp: isRegistered && staysNew === wasNew ? known.registeredTimestamp : now,
       id,
-      versions: staysNew ? withNew(stated) : stated,
+      versions: staysNew ? withNew(stated) : isPaused ? withPause(stated, pause) : stated,
     })
     // Each heartbeat adds at least a second, so sub-second heartbeats are skipped to keep the timestamp from outrunning
     // the clock.
     const isAhead =
       heartbeatPeriodMs < 1000 && known !== undefined && known.timestamp > now && differsOnlyInTimestamp(known, entry)
-    const next = isAhead ? ring : ring.with([[id, entry]])
+    // A pause of another length is no reason to write, since all instances would do so at once.
+    const isSkipped =
+      isPaused &&
+      known !== undefined &&
+      isPausing(known, wallNow) &&
+      isPlausible(known.timestamp, wallNow) &&
+      differsOnlyInTimestamp(known, entry.with({ versions: withPause(stated, pauseOf(known)) }))
+    const next = isAhead || isSkipped ? ring : ring.with([[id, entry]])
     const repairs: Repair[] = []
     if (known !== undefined && !isRegistered) repairs.push('registered-timestamp')
     if (known !== undefined && stateNumber(stateName(known.state)) === undefined) repairs.push('state')

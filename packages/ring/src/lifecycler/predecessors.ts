@@ -6,11 +6,13 @@
  * because it can pass to another host while the first one is about to return under its name.
  */
 import { pause, stableName } from '@hearsay/runtime/internal'
+import { HEARTBEAT_PERIOD_MS, impliedHeartbeatMs } from '../instances/heartbeat-pause.ts'
 import { InstanceDesc, InstanceState, sameTokens } from '../instances/instance-desc.ts'
 import { type ClusterView, isOfHearsay, markIn, markOfMember, randomIdMarkIn } from '../instances/marks.ts'
 import { nextSecond, ringDesc } from '../instances/merge-and-tombstones.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
 import { DEFAULT_HEARTBEAT_TIMEOUT_MS } from '../lookup/view-options.ts'
+import { silencesFor } from '../members/watch-deaths.ts'
 import { DEFAULT_TOKENS, type JoinOptions, type RingOptions } from '../options/ring-options.ts'
 import { nodeSystem, type RingSystem } from '../system.ts'
 import { liveEntry, someTokens } from './own-entry.ts'
@@ -172,7 +174,12 @@ export class Predecessors {
   }
 
   /** Clocks decide only for an entry that arrived after this instance had registered. */
-  #hasWrittenSince(id: string, { timestamp, registeredTimestamp }: InstanceDesc): boolean {
+  #hasWrittenSince(id: string, entry: InstanceDesc): boolean {
+    const { timestamp, registeredTimestamp } = entry
+    // A member that has crashed counts as alive until it is suspected, which may take a heartbeat period.
+    const wallNow = this.#system.wallNow() - HEARTBEAT_PERIOD_MS
+    const impliedSecond = impliedHeartbeatMs(entry, wallNow, silencesFor(this.#options.store)) / 1000
+    if (impliedSecond > timestamp && impliedSecond > this.#startedSecond + MAX_LEAD_SECONDS) return true
     if (this.#initial?.get(id)?.timestamp === timestamp) return false
     return registeredTimestamp > this.#startedSecond || timestamp > this.#startedSecond + MAX_LEAD_SECONDS
   }

@@ -15,11 +15,12 @@ import {
   whenAborted,
 } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
+import { HEARTBEAT_PERIOD_MS, pauseOf } from '../instances/heartbeat-pause.ts'
 import { type InstanceDesc, InstanceState, stateNumber } from '../instances/instance-desc.ts'
 import { isNew, type MemberMarks, withKept, withMark, withNoData } from '../instances/marks.ts'
 import { isPlausible, ringDesc } from '../instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
-import { asksForReplicas, withSettings } from '../instances/stated-settings.ts'
+import { asksForReplicas, DEFAULT_HEARTBEAT_TIMEOUT_MS, withSettings } from '../instances/stated-settings.ts'
 import { operations, servesIn } from '../lookup/operations.ts'
 import {
   DEFAULT_TOKENS,
@@ -107,9 +108,9 @@ export class Registration {
   readonly #tokenSaver: TokenSaver | undefined
   readonly #forgetter: Forgetter
   readonly #claim: ReturnType<MemberMarks['claim']> | undefined
-  #stopWatchingClock: (() => void) | undefined
   #predecessors: Predecessors | undefined
-  #stopWatchingPredecessors: (() => void) | undefined
+  /** Functions that end the watches which cause an early heartbeat. */
+  #unwatch: readonly ((() => void) | undefined)[] = []
   #stopWatchingFirstMerge: (() => void) | undefined
   #driver: Driver<LifecyclerInput, LifecyclerEffect> | undefined
   #entry: InstanceDesc | undefined
@@ -247,8 +248,13 @@ export class Registration {
       isAwaited: () => this.#isLeaving || !this.#joining.isSettled,
     })
     const heartbeatNow = (): void => this.#driver?.input({ kind: 'clock-jumped' })
-    this.#stopWatchingClock = watchClockJumps(system, heartbeatNow)
-    this.#stopWatchingPredecessors = this.#predecessors?.watch(heartbeatNow)
+    this.#unwatch = [
+      watchClockJumps(system, heartbeatNow),
+      this.#predecessors?.watch(heartbeatNow),
+      deaths?.marks?.cluster?.watchReaders(() => {
+        if (this.#entry && pauseOf(this.#entry) > 0) heartbeatNow()
+      }),
+    ]
     this.#watchFirstMerge(heartbeatNow)
     this.#driver.input({ kind: this.#isLeaving ? 'leave' : 'start' })
   }
@@ -429,8 +435,7 @@ export class Registration {
   #end(error: RingError | undefined): void {
     if (this.isOver) return
     this.#driver?.stop()
-    this.#stopWatchingClock?.()
-    this.#stopWatchingPredecessors?.()
+    for (const unwatch of this.#unwatch) unwatch?.()
     this.#stopWatchingFirstMerge?.()
     this.#claim?.release()
     this.#ended = error ?? new RingError('NOT_JOINED', `${this.#options.instance.id} left ${this.#options.key}`)
@@ -468,7 +473,7 @@ function lifecyclerOf(
   forgetter: Forgetter,
   moves: InstanceMoves | undefined,
 ): Lifecycler {
-  const { instance, system = nodeSystem } = options
+  const { instance, system = nodeSystem, heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS } = options
   const { tokens: tokenCount = DEFAULT_TOKENS, state = moves?.hasKeys === false ? 'PENDING' : 'ACTIVE' } = join
   const stated = withSettings(mark === undefined ? instance.versions : withMark(instance.versions, mark), options)
   // Callers of replicas must be able to tell `keepOnLeave: false` from an instance that has made no choice.
@@ -476,12 +481,16 @@ function lifecyclerOf(
     stated && join.keepOnLeave === false && asksForReplicas(options)
       ? withKept(join.onLeaving || moves ? stated : withNoData(stated), false, true)
       : stated
+  const heartbeatPeriodMs = heartbeatPeriodOf(options)
+  const cluster = options.deaths?.marks?.cluster
+  const mayPause = mark !== undefined && cluster !== undefined && heartbeatPeriodMs >= HEARTBEAT_PERIOD_MS
   const common = {
     ...join,
     moves,
     instance: { ...instance, versions },
     tokenCount,
-    heartbeatPeriodMs: heartbeatPeriodOf(options),
+    heartbeatPeriodMs,
+    allowsPause: mayPause ? () => cluster.allowsPause(heartbeatTimeoutMs) : undefined,
     generator: join.generator ?? randomTokens(() => system.random()),
   }
   const wrap = (next: LifecyclerDelegate) => forgetter.wrap(next)

@@ -3,25 +3,32 @@
  * instance.
  */
 import type { UnixMs } from '@hearsay/kv/contract'
-import type { Int64 } from '../instances/instance-desc.ts'
+import type { InstanceDesc } from '../instances/instance-desc.ts'
 import { type MemberMarks, markIn } from '../instances/marks.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
 import type { RingSystem } from '../system.ts'
 
 interface Heartbeat {
-  readonly timestamp: Int64
-  /** Monotonic time at which this timestamp was first seen. */
+  readonly atMs: number
+  /** Monotonic time at which this heartbeat was first seen. */
   readonly seenAt: number
 }
 
 export class SilenceWatch {
   readonly #system: Pick<RingSystem, 'now'>
   readonly #marks: Pick<MemberMarks, 'isAlive'> | undefined
-  // Invariant: an entry's `seenAt` changes only with its timestamp, and never with the wall clock.
+  readonly #heartbeatOf: (entry: InstanceDesc, wallNow: UnixMs) => number
+  // Invariant: an entry's `seenAt` changes only with its heartbeat, and never with the wall clock.
   /** The last heartbeat of each instance in the most recently checked ring, by id. */
   #heartbeats: ReadonlyMap<string, Heartbeat> | undefined
 
-  constructor(system: Pick<RingSystem, 'now'>, marks: Pick<MemberMarks, 'isAlive'> | undefined) {
+  /** `heartbeatOf` returns the time of an entry's last heartbeat, which may be implied, in Unix milliseconds. */
+  constructor(
+    system: Pick<RingSystem, 'now'>,
+    marks: Pick<MemberMarks, 'isAlive'> | undefined,
+    heartbeatOf: (entry: InstanceDesc, wallNow: UnixMs) => number,
+  ) {
+    this.#heartbeatOf = heartbeatOf
     this.#system = system
     this.#marks = marks
   }
@@ -35,14 +42,15 @@ export class SilenceWatch {
     const before = this.#heartbeats
     const heartbeats = new Map<string, Heartbeat>()
     const silent = new Set<string>()
-    ring.forEach((id, { timestamp, versions }) => {
+    ring.forEach((id, entry) => {
+      const atMs = this.#heartbeatOf(entry, wallNow)
       const known = before?.get(id)
       // On the first call, only the wall clock can give a heartbeat's age.
-      const ageMs = before ? 0 : Math.max(0, wallNow - Number(timestamp) * 1000)
-      const heartbeat = known?.timestamp === timestamp ? known : { timestamp, seenAt: now - ageMs }
+      const ageMs = before ? 0 : Math.max(0, wallNow - atMs)
+      const heartbeat = known?.atMs === atMs ? known : { atMs, seenAt: now - ageMs }
       heartbeats.set(id, heartbeat)
       if (now - heartbeat.seenAt <= durationMs) return
-      const mark = markIn(versions)
+      const mark = markIn(entry.versions)
       if (mark === undefined || !this.#marks?.isAlive(mark)) silent.add(id)
     })
     this.#heartbeats = heartbeats

@@ -26,7 +26,10 @@ export class InstanceView {
   readonly stateNumber: number
   /** Sorted ascending, excluding tokens won by another instance. Shared: do not modify it. */
   readonly tokens: Uint32Array
-  /** Time of the last heartbeat in Unix milliseconds, with one-second resolution. */
+  /**
+   * Time of the last heartbeat in Unix milliseconds, with one-second resolution. In a ring of more than 30 instances, it
+   * may be implied by the status of the instance's member.
+   */
   readonly heartbeatAtMs: number
   /** Time of the first registration in Unix milliseconds, or 0 if unknown. */
   readonly registeredAtMs: number

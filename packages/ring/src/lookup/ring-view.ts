@@ -7,6 +7,7 @@ import { assertValues, invalidCall } from '../arguments.ts'
 import { assertCompatible, emptyRing, RingError } from '../errors.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
 import { printAs } from '../printing.ts'
+import { type ImpliedRing, impliedRing } from './implied-ring.ts'
 import type { InstanceView } from './instance-view.ts'
 import { type OwnershipShare, ownershipShares, replicaRanges, type TokenRanges } from './key-ranges.ts'
 import { type Operation, operations, servesIn } from './operations.ts'
@@ -61,6 +62,7 @@ export class RingView {
   readonly #rules: ViewRules
   /** All instances, including those in excluded zones, which still take part in token conflicts. */
   readonly #whole: Roster
+  readonly #implied: ImpliedRing | undefined
   readonly #topology: Topology
   readonly #roster: Roster
   readonly #lookup: ReplicaLookup
@@ -80,7 +82,10 @@ export class RingView {
     if (!isDesc) assertCompatible(ring, RingDesc.empty)
     // A view from another copy of this package has inaccessible private fields, so it cannot be reused.
     const earlier = previous !== undefined && #whole in previous ? previous : undefined
-    this.#whole = isDesc ? Roster.of(ring, this.wallNow, this.#rules, earlier ? earlier.#whole : undefined) : ring
+    if (isDesc) {
+      this.#implied = impliedRing(ring, wallNow, options.silences, earlier ? earlier.#implied : undefined)
+      this.#whole = Roster.of(this.#implied.ring, this.wallNow, this.#rules, earlier ? earlier.#whole : undefined)
+    } else this.#whole = ring
     this.#roster = isDesc && this.#rules.excludedZones.length > 0 ? this.#withoutExcluded(earlier) : this.#whole
     this.#topology = this.#roster.topology
     this.#lookup = new ReplicaLookup(this.#roster, this.#rules)

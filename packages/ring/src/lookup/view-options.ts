@@ -2,6 +2,7 @@
 import type { Given } from '@hearsay/runtime'
 import { assertOptions, count, must } from '@hearsay/runtime/internal'
 import { invalidOptions } from '../errors.ts'
+import type { MemberSilences } from '../instances/heartbeat-pause.ts'
 import type { MemberMarks } from '../instances/marks.ts'
 import {
   DEFAULT_HEARTBEAT_TIMEOUT_MS,
@@ -61,6 +62,8 @@ export interface ViewOptions extends RingViewOptions {
    * Reports members that are alive, whose instances stay healthy despite clock skew. Default: only heartbeats are used.
    */
   readonly marks?: Pick<MemberMarks, 'isAlive'> | undefined
+  /** @internal Dates the heartbeats of instances that pause. Default: they count as running until the pause ends. */
+  readonly silences?: MemberSilences | undefined
   /** @internal Set if the program has not stated `zoneAwareness`. Replicas are then refused in a ring with zones. */
   readonly isZoneAwarenessMissing?: boolean | undefined
 }
@@ -81,6 +84,7 @@ export function viewRules(options: ViewOptions): ViewRules {
     key: options.key,
     deaths: options.deaths,
     marks: options.marks,
+    silences: options.silences,
     isZoneAwarenessMissing: options.isZoneAwarenessMissing,
   }
 }

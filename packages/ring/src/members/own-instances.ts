@@ -5,6 +5,7 @@
  */
 
 import type { Disarm } from '@hearsay/runtime'
+import { impliedHeartbeatMs, withPause } from '../instances/heartbeat-pause.ts'
 import type { InstanceDesc } from '../instances/instance-desc.ts'
 import { ENDED_MARK, type MemberMarks, markIn, withMark } from '../instances/marks.ts'
 import { nextSecond, ringDesc } from '../instances/merge-and-tombstones.ts'
@@ -78,6 +79,12 @@ export class OwnInstances {
     this.#disarm ??= this.#system.arm(CHECK_DELAY_MS, () => this.#check())
   }
 
+  /** Runs the pending checks at once. */
+  flush(): void {
+    this.#disarm?.()
+    this.#check()
+  }
+
   close(): void {
     this.#isClosed = true
     this.#disarm?.()
@@ -114,10 +121,13 @@ export class OwnInstances {
       if (!this.#isStale(key, id, entry, ownMark)) return
       // A previous process's instance is flagged as dead. One that this process stopped is unlinked from the member and
       // times out.
-      const versions = withMark(entry.versions, this.#claims.has(claimName(key, id)) ? undefined : ENDED_MARK)
-      // Use the smallest timestamp that supersedes the entry, because the current time would look like a fresh
-      // heartbeat.
-      const timestamp = Math.min(Number(entry.timestamp) + 1, nextSecond(entry.timestamp, this.#system.wallNow()))
+      const marked = withMark(entry.versions, this.#claims.has(claimName(key, id)) ? undefined : ENDED_MARK)
+      const versions = withPause(marked, 0)
+      // Use the smallest timestamp that supersedes the entry and its implied heartbeats, because the current time would
+      // look like a fresh heartbeat.
+      const wallNow = this.#system.wallNow()
+      const lastSecond = Math.floor(impliedHeartbeatMs(entry, wallNow - CHECK_DELAY_MS, undefined) / 1000)
+      const timestamp = Math.min(lastSecond + 1, nextSecond(entry.timestamp, wallNow))
       corrections.push([id, entry.with({ versions, timestamp })])
     })
     return corrections

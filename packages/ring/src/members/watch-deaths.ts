@@ -12,6 +12,7 @@ import {
   required,
 } from '@hearsay/runtime/internal'
 import { invalidOptions, RingError } from '../errors.ts'
+import type { MemberSilences } from '../instances/heartbeat-pause.ts'
 import { markOfMember } from '../instances/marks.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
@@ -35,6 +36,8 @@ interface WatchedMemberlist {
   member(name: string): Member | undefined
   /** @internal Without it, a late heartbeat does not trigger a probe. */
   probeMembers?(names: readonly string[]): void
+  /** @internal Without it, heartbeats never pause. */
+  readonly probeIntervalMs?: number
   on(type: 'member', listener: (event: MemberEvent) => void): unknown
   off(type: 'member', listener: (event: MemberEvent) => void): unknown
 }
@@ -82,6 +85,8 @@ export interface MemberDeathWatch extends DeathWatch {
   hearsayMemberOf(instance: InstanceView): string | undefined
   /** Stops watching. Call it after closing the rings. */
   close(): void
+  /** @internal Closes without a write, because the member is stopping. */
+  stop(): void
 }
 
 const checks: Checks<WatchDeathsOptions> = {
@@ -95,6 +100,8 @@ const checks: Checks<WatchDeathsOptions> = {
   system: checkedLater,
 }
 
+const isLive = ({ status }: Member): boolean => status === 'alive' || status === 'suspect'
+
 const eventOfStatus = { alive: 'join', suspect: 'suspect', dead: 'fail', left: 'leave' } as const
 
 /**
@@ -102,6 +109,22 @@ const eventOfStatus = { alive: 'join', suspect: 'suspect', dead: 'fail', left: '
  * dead process.
  */
 const watched = new WeakSet<object>()
+
+const silencesByStore = new WeakMap<object, MemberSilences>()
+
+/** Returns the silences of a store's cluster, so that a ring without `deaths` can date paused heartbeats too. */
+export const silencesFor = (store: RingStore): MemberSilences | undefined => silencesByStore.get(store)
+
+/** Only with a timeout of this many probe intervals is a crashed member suspected within a heartbeat period. */
+const MIN_PROBES_PER_TIMEOUT = 60
+
+/**
+ * The highest delegate protocol that a member advertises if its rings take the status of members in place of paused
+ * heartbeats. It is "h" in ASCII, and far from the versions of other programs.
+ */
+export const IMPLIES_HEARTBEATS = 0x68
+
+const needsHeartbeats = ({ versions }: MemberEvent['member']): boolean => versions?.delegateMax !== IMPLIES_HEARTBEATS
 
 /**
  * Follows a memberlist, so that rings skip an instance as soon as its member is declared dead or leaves. Create one
@@ -126,7 +149,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
     return ownMark
   })
   const probe = memberlist.probeMembers?.bind(memberlist)
-  const late = probe && new LateHeartbeats(dead, probe, system)
+  const late = probe && new LateHeartbeats(memberlist.name, dead, probe, system)
   const merges = new RingMerges({
     name: memberlist.name,
     system,
@@ -136,6 +159,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
   // check.
   let shouldCheckStore = writesMarks && !options.isPartOfNode
   let isUnreplicated = false
+  const readerWatchers = new Set<() => void>()
   const onMember = (event: MemberEvent): void => {
     if (shouldCheckStore) isUnreplicated = store.isAttached === false
     shouldCheckStore = false
@@ -144,6 +168,8 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
     dead.memberChanged(event)
     late?.memberChanged(event)
     if (event.member.name === memberlist.name) own.resume()
+    if ((event.type === 'join' || event.type === 'update') && needsHeartbeats(event.member))
+      for (const watcher of readerWatchers) watcher()
   }
   const ringWatchers = new Set<(key: string) => void>()
   const onChange = ({ key, value, deleted }: StoreChange): void => {
@@ -163,7 +189,18 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
   store.on('change', onChange, ({ type }) => type.codecId === ringDesc.codecId)
   const stopSaving = saveDurableEntries(store)
   watched.add(memberlist)
+  silencesByStore.set(store, dead)
   let isClosed = false
+  const stop = (): void => {
+    if (isClosed) return
+    isClosed = true
+    watched.delete(memberlist)
+    silencesByStore.delete(store)
+    memberlist.off('member', onMember)
+    store.off('change', onChange)
+    stopSaving()
+    for (const part of [dead, own, merges, late]) part?.close()
+  }
   return {
     get version() {
       return dead.version
@@ -179,6 +216,13 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
         member: (name) => dead.member(name),
         isRunElsewhere: (id, address, memberMark) => dead.isRunByOther(memberlist.name, { id, address, memberMark }),
         sharesAddress: () => dead.sharesAddress(memberlist.name),
+        allowsPause: (timeoutMs) =>
+          timeoutMs >= MIN_PROBES_PER_TIMEOUT * (memberlist.probeIntervalMs ?? Number.NaN) &&
+          !memberlist.members().some((each) => isLive(each) && needsHeartbeats(each)),
+        watchReaders(listener) {
+          readerWatchers.add(listener)
+          return () => readerWatchers.delete(listener)
+        },
         watch(key, listener) {
           const onRing = (changedKey: string): void => {
             if (changedKey === key) listener(true)
@@ -201,14 +245,11 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
     },
     memberOf: (instance) => dead.memberOf(instance),
     hearsayMemberOf: (instance) => dead.hearsayMemberOf(instance),
+    stop,
     close() {
-      if (isClosed) return
-      isClosed = true
-      watched.delete(memberlist)
-      memberlist.off('member', onMember)
-      store.off('change', onChange)
-      stopSaving()
-      for (const part of [dead, own, merges, late]) part?.close()
+      // The member stays alive, so the entries of closed rings would stay healthy for as long as they name it.
+      if (!isClosed) own.flush()
+      stop()
     },
   }
 }

@@ -29,6 +29,7 @@ import {
 import { assertKnownOptions, assertValues, invalidCall } from '../arguments.ts'
 import { invalidOptions } from '../errors.ts'
 import { MAX_INSTANCE_TEXT_BYTES } from '../instances/entry-size.ts'
+import { HEARTBEAT_PERIOD_MS } from '../instances/heartbeat-pause.ts'
 import { asksForReplicas } from '../instances/stated-settings.ts'
 import type { DeathWatch } from '../lookup/ring-changes.ts'
 import {
@@ -122,7 +123,7 @@ export interface RingOptions extends RingViewOptions {
   readonly instance: RingInstanceOptions
   /**
    * Interval between this instance's heartbeats. Must not exceed the heartbeat timeout. Default: a quarter of the
-   * heartbeat timeout, and no more than 15,000.
+   * heartbeat timeout, and no more than 15,000. With a shorter period than that, heartbeats never pause.
    */
   readonly heartbeatPeriodMs?: number | undefined
   /**
@@ -260,8 +261,6 @@ function checkOptionsOfNodeRing(problems: OptionProblems, options: RingOptions):
 
 /** The resolution of heartbeat timestamps. With a shorter timeout, instances would be healthy only intermittently. */
 export const MIN_HEARTBEAT_TIMEOUT_MS = 1000
-/** The default heartbeat period, as in dskit. */
-const HEARTBEAT_PERIOD_MS = 15_000
 /** Heartbeats per timeout when the timeout is shorter than usual, so that a few can be lost safely. */
 const HEARTBEATS_PER_TIMEOUT = 4
 

@@ -1,0 +1,70 @@
+// Goal: with paused heartbeats, failures take effect as soon as in a ring that writes all of them.
+import { ringDesc } from '@hearsay/ring'
+import { expect, it } from 'vitest'
+import { healthyIn, LargeRing } from './large-ring.ts'
+
+/** Any period below the default turns the pauses off. */
+const WITHOUT_PAUSES = { heartbeatPeriodMs: 14_999 }
+
+it.each([
+  [40, 1],
+  [40, 10],
+  [40, 20],
+  [40, 36],
+  [40, 39],
+  [90, 45],
+  [90, 87],
+])('of %i members, %i that vanish silently lose their keys no later than without pauses', async (size, lostCount) => {
+  const timesWith = async (options: object) => {
+    const cluster = await LargeRing.of(size, 1, options)
+    await cluster.wait(30_000)
+    const survivors = cluster.workers.slice(lostCount)
+    for (const lost of cluster.workers.slice(0, lostCount)) lost.process.pause(3_600_000)
+    const hasOnlySurvivors = (ids: readonly unknown[]) => ids.length === survivors.length
+    const movedMs = await cluster.timeUntil(
+      () => survivors.every(({ ring }) => hasOnlySurvivors(ring.working())),
+      90_000,
+    )
+    const timedOutMs = await cluster.timeUntil(
+      () => survivors.every(({ ring }) => hasOnlySurvivors(healthyIn(ring))),
+      90_000,
+    )
+    return { movedMs, timedOutMs: movedMs + timedOutMs }
+  }
+  const [paused, written] = [await timesWith({}), await timesWith(WITHOUT_PAUSES)]
+  console.log(size, lostCount, paused, written)
+  expect(paused.timedOutMs).toBeLessThanOrEqual(61_000)
+  // The two runs draw other random numbers, so their verdicts differ by a few probes.
+  expect(paused.movedMs).toBeLessThanOrEqual(written.movedMs + 5000)
+})
+
+it('forgets a crashed instance after ten timeouts, also beside a member that joins after the crash', async () => {
+  const cluster = await LargeRing.of(70)
+  const [{ node }] = cluster.workers as [LargeRing['workers'][number]]
+  await cluster.wait(200_000)
+  const ring = () => node.kv.get('workers', ringDesc)!
+  const [id] = [...ring()]
+    .filter(([name]) => name !== 'w0')
+    .sort(([, a], [, b]) => Number(a.timestamp) - Number(b.timestamp))[0]!
+  cluster.crash(id)
+  await cluster.wait(120_000)
+  await cluster.add()
+  await cluster.wait(455_000)
+  expect(ring().get(id)).toBeDefined()
+  await cluster.wait(40_000)
+  expect(ring().get(id)).toBeUndefined()
+})
+
+it('an idle member of 90 sends at most 30 kB in 15 s', async () => {
+  const cluster = await LargeRing.of(90)
+  const before = cluster.bytes.sentBytes
+  await cluster.wait(120_000)
+  console.log((cluster.bytes.sentBytes - before) / 90 / 8)
+  expect((cluster.bytes.sentBytes - before) / 90 / 8).toBeLessThan(30_000)
+})
+
+it('writes every heartbeat with the tuning for a WAN, whose suspicions come too late', async () => {
+  const cluster = await LargeRing.of(33, 1, {}, { tuning: 'wan' })
+  await cluster.wait(60_000)
+  expect(cluster.oldestWrittenMs(cluster.workers[0]!)).toBeLessThan(20_000)
+})
