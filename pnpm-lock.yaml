@@ -1117,6 +1117,9 @@ importers:
       pg:
         specifier: 'catalog:'
         version: 8.23.1
+      playwright-core:
+        specifier: 'catalog:'
+        version: 1.65.1
 
   tests/programs/databases:
     dependencies:
@@ -1422,6 +1425,20 @@ importers:
       zod:
         specifier: 'catalog:'
         version: 4.6.7
+
+  tooling/bootstrap: {}
+
+  tooling/gate: {}
+
+  tooling/generate: {}
+
+  tooling/lint: {}
+
+  tooling/release: {}
+
+  tooling/tsup: {}
+
+  tooling/vitest: {}
 
 packages:
 

@@ -1,4 +1,8 @@
-packages: [packages/*, apps/*, docs, tests/*, tests/programs/*, tests/simulations/*, examples/*]
+packages: [packages/*, apps/*, docs, tests/*, tests/programs/*, tests/simulations/*, examples/*, tooling/*]
+
+# Tests and configurations may import any package of the workspace, as they may Vitest and tsup. Declaring those would
+# form cycles, because the test kit depends on the packages whose tests use it.
+publicHoistPattern: ["@hearsay/*"]
 
 # One version of everything, in one place.
 catalog:

@@ -1,9 +1,9 @@
 // Bundles both commands with their dependencies, because loading hundreds of modules takes half of their start-up time.
 
 import { fileURLToPath } from 'node:url'
+import { COMPACT, REQUIRE_BANNER } from '@hearsay/tsup-config'
+import { builtinsByCall } from '@hearsay/tsup-config/builtins'
 import type { BuildOptions } from 'esbuild'
-import { builtinsByCall } from '../../tsup.builtins.ts'
-import { COMPACT, REQUIRE_BANNER } from '../../tsup.shared.ts'
 
 export const commands = {
   absWorkingDir: fileURLToPath(new URL('.', import.meta.url)),

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { library } from '@hearsay/tsup-config'
 import { build } from 'esbuild'
 import { defineConfig } from 'tsup'
-import { library } from '../../tsup.shared.ts'
 import { commands } from './tsup.commands.ts'
 
 // A second tsup configuration would run while this one cleans `dist`.

@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { lan, local, wan } from '@hearsay/membership'
 import { Cluster } from '@hearsay/simulator'
+import { varied } from '@hearsay/test-kit/simulation/seeds.ts'
 import { expect, it } from 'vitest'
-import { varied } from '../../tests/kit/simulation/seeds.ts'
 
 const page = readFileSync(join(import.meta.dirname, '..', 'members.md'), 'utf8')
 const option = /^```js\nconst tuning = (.*)$/m.exec(page)![1]!

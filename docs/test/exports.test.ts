@@ -2,9 +2,9 @@
 // TypeScript compiler lists the exports and follows their declarations, and the names are looked up in the manual.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { sourceFiles } from '@hearsay/bootstrap/source-files.mjs'
+import { surfaceProblems } from '@hearsay/generate/public-api.mjs'
 import { describe, expect, it } from 'vitest'
-import { surfaceProblems } from '../../scripts/public-api.mjs'
-import { sourceFiles } from '../../scripts/source-files.mjs'
 
 const root = join(import.meta.dirname, '..', '..')
 
@@ -17,7 +17,7 @@ const entryPoints = ['packages', 'apps'].flatMap((parent) =>
       readFileSync(manifest, 'utf8'),
     )
     return Object.values(exports).flatMap(({ '@hearsay/source': source }) =>
-      source ? [join(root, parent, folder, source)] : [],
+      source && !source.includes('*') ? [join(root, parent, folder, source)] : [],
     )
   }),
 )
@@ -106,6 +106,6 @@ it('every published package has the scripts that make `npm pack` produce a stand
       return manifest.private ? [] : [[manifest.name, manifest.scripts.prepack, manifest.scripts.postpack]]
     }),
   )
-  const command = 'node ../../scripts/pack.mjs'
+  const command = 'node ../../tooling/release/pack.mjs'
   expect(scripts).toEqual(scripts.map(([name]) => [name, `${command} --before`, `${command} --after`]))
 })

@@ -11,7 +11,7 @@ const home = realpathSync(mkdtempSync(join(tmpdir(), 'hearsay-launcher-')))
 afterAll(() => rmSync(home, { recursive: true, force: true }))
 
 it.each(['.', 'below', '..'])('an npm script invoked from "%s" resolves paths against that directory', (place) => {
-  const caller = pathToFileURL(join(import.meta.dirname, '../../scripts/caller.mjs'))
+  const caller = pathToFileURL(join(import.meta.dirname, '../../tooling/bootstrap/caller.mjs'))
   writeFileSync(join(home, 'say.mjs'), `import { callersFolder } from '${caller}'\nconsole.log(callersFolder('say'))`)
   writeFileSync(join(home, 'package.json'), JSON.stringify({ scripts: { say: 'node say.mjs' } }))
   mkdirSync(join(home, 'below'), { recursive: true })

@@ -3,13 +3,13 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { sourceFiles } from '@hearsay/bootstrap/source-files.mjs'
 import GithubSlugger from 'github-slugger'
 import MarkdownIt from 'markdown-it'
 import { describe, expect, it } from 'vitest'
-import { sourceFiles } from '../../scripts/source-files.mjs'
 
 const root = join(import.meta.dirname, '..', '..')
-const readme = pathToFileURL(join(root, 'scripts', 'packages', 'readme.mjs')).href
+const readme = pathToFileURL(join(root, 'tooling/release/readme.mjs')).href
 const { withAbsoluteLinks }: { withAbsoluteLinks(text: string, directory: string, base: string): string } =
   await import(readme)
 const files = sourceFiles(root)

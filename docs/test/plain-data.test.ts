@@ -3,9 +3,9 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runInThisContext } from 'node:vm'
+import { decodeValue, encodeValue, type PlainValue } from '@hearsay/kv'
+import { decodeBody, encodeBody } from '@hearsay/messaging/src/wire/bodies.ts'
 import { expect, it } from 'vitest'
-import { decodeValue, encodeValue, type PlainValue } from '../../packages/kv/src/index.ts'
-import { decodeBody, encodeBody } from '../../packages/messaging/src/wire/bodies.ts'
 
 const page = readFileSync(join(import.meta.dirname, '..', 'reference', 'store.md'), 'utf8')
 const rows = page

@@ -13,7 +13,7 @@ import { bundling } from './bundling.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 const { freePort }: { freePort(): Promise<number> } = await import(
-  pathToFileURL(join(root, 'scripts', 'free-port.mjs')).href
+  pathToFileURL(join(root, 'tests/kit/processes/free-port.mjs')).href
 )
 const patiently = { timeout: 60_000, interval: 50 }
 

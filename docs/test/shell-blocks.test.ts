@@ -4,10 +4,10 @@ import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
+import { sourceFiles } from '@hearsay/bootstrap/source-files.mjs'
+import { requirePrograms } from '@hearsay/test-kit/processes/debian-packages.mjs'
 import MarkdownIt from 'markdown-it'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { requirePrograms } from '../../scripts/debian-packages.mjs'
-import { sourceFiles } from '../../scripts/source-files.mjs'
 
 const root = join(import.meta.dirname, '..', '..')
 const pages = sourceFiles(root)

@@ -1,5 +1,5 @@
+import { nativeSources, shared, usual } from '@hearsay/vitest-config'
 import { defineProject } from 'vitest/config'
-import { nativeSources, shared, usual } from '../../vitest.shared.ts'
 
 export default defineProject({
   ...shared,

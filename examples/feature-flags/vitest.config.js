@@ -1,5 +1,5 @@
+import { nativeSources, shared } from '@hearsay/vitest-config'
 import { defineProject } from 'vitest/config'
-import { nativeSources, shared } from '../../vitest.shared.ts'
 
 export default defineProject({
   ...shared,

@@ -1,4 +1,4 @@
+import { library } from '@hearsay/tsup-config'
 import { defineConfig } from 'tsup'
-import { library } from '../../tsup.shared.ts'
 
 export default defineConfig(library(['src/index.ts', 'src/node.ts', 'src/internal.ts', 'src/internal-client.ts']))

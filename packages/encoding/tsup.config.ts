@@ -1,5 +1,5 @@
+import { bundling, library } from '@hearsay/tsup-config'
 import { defineConfig } from 'tsup'
-import { bundling, library } from '../../tsup.shared.ts'
 
 // msgpackr is bundled. As a dependency, it would install an unused native addon, for which package managers prompt for
 // approval.

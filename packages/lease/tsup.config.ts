@@ -1,5 +1,5 @@
+import { library } from '@hearsay/tsup-config'
 import { defineConfig } from 'tsup'
-import { library } from '../../tsup.shared.ts'
 
 // Minifying would remove the comments that keep bundlers from resolving the optional import of postgres.js.
 export default defineConfig({ ...library(['src/index.ts', 'src/test-kit.ts']), minifyWhitespace: false })

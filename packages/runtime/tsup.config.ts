@@ -1,5 +1,5 @@
+import { bundling, library } from '@hearsay/tsup-config'
 import { defineConfig } from 'tsup'
-import { bundling, library } from '../../tsup.shared.ts'
 
 // Every package depends on this one. The few functions that it needs are bundled, so users install and load no more.
 export default defineConfig({

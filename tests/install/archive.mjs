@@ -8,10 +8,10 @@ import { spawnSync } from 'node:child_process'
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { root } from '../../scripts/lock.mjs'
-import { nodeBinary } from '../../scripts/node-binary.mjs'
-import { run } from '../../scripts/packages/run.mjs'
-import { check, finish } from '../kit/reports/check.mjs'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
+import { run } from '@hearsay/bootstrap/commands.mjs'
+import { nodeBinary } from '@hearsay/bootstrap/node-binary.mjs'
+import { check, finish } from '@hearsay/test-kit/reports/check.mjs'
 
 const NOBODY = 65534
 const isRoot = process.getuid() === 0

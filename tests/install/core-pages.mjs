@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { root } from '../../scripts/lock.mjs'
-import { run } from '../../scripts/packages/run.mjs'
-import { writeStandalone } from '../../scripts/packages/standalone.mjs'
-import { check } from '../kit/reports/check.mjs'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
+import { run } from '@hearsay/bootstrap/commands.mjs'
+import { writeStandalone } from '@hearsay/release/standalone.mjs'
+import { check } from '@hearsay/test-kit/reports/check.mjs'
 
 export const CORE = ['wire', 'transport', 'membership', 'kv', 'ring']
 const PAGES = [...CORE.map((name) => `packages/${name}/README.md`), 'docs/composing.md']

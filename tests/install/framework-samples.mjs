@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { root } from '../../scripts/lock.mjs'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
 
 /** The options that put a sample's node on loopback, as source code. */
 export const LOOPBACK_OPTIONS = `bindAddress: '127.0.0.1', bindPort: Number(process.env.GOSSIP_PORT ?? 0),

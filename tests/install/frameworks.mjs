@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { nodeBinary } from '../../scripts/node-binary.mjs'
-import { run } from '../../scripts/packages/run.mjs'
-import { check } from '../kit/reports/check.mjs'
+import { run } from '@hearsay/bootstrap/commands.mjs'
+import { nodeBinary } from '@hearsay/bootstrap/node-binary.mjs'
+import { check } from '@hearsay/test-kit/reports/check.mjs'
 import { codeBlock, LOOPBACK_OPTIONS, replaced, sample, samples, writeFiles } from './framework-samples.mjs'
 import { assertLeaves, RESPOND } from './shutdown.mjs'
 

@@ -6,8 +6,8 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { freePort } from '../../scripts/free-port.mjs'
-import { root } from '../../scripts/lock.mjs'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
+import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
 
 /** Follows the page in `folder`, where the packages are installed. `write(path, code)` saves a file. */
 export async function followGettingStarted(folder, write, node = process.execPath) {

@@ -10,12 +10,12 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { freePort } from '../../scripts/free-port.mjs'
-import { root } from '../../scripts/lock.mjs'
-import { NEWEST_NODE, nodeBinary } from '../../scripts/node-binary.mjs'
-import { published } from '../../scripts/packages/published.mjs'
-import { run } from '../../scripts/packages/run.mjs'
-import { check, finish } from '../kit/reports/check.mjs'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
+import { run } from '@hearsay/bootstrap/commands.mjs'
+import { NEWEST_NODE, nodeBinary } from '@hearsay/bootstrap/node-binary.mjs'
+import { published } from '@hearsay/release/published.mjs'
+import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
+import { check, finish } from '@hearsay/test-kit/reports/check.mjs'
 import { checkFrameworks, FRAMEWORK_PACKAGES } from './frameworks.mjs'
 import { checkHotReload } from './hot-reload.mjs'
 import { assertInstalled, fetchNpms, manualInstalls, runInstall } from './manual-installs.mjs'
@@ -77,12 +77,12 @@ try {
     run('git', ['update-ref', 'refs/heads/main', 'HEAD'], repository)
     run('git', ['symbolic-ref', 'HEAD', 'refs/heads/main'], repository)
     run('git', ['clone', '--quiet', pathToFileURL(repository).href, checkout], work)
-    run(process.execPath, ['scripts/run.mjs', 'install'], checkout)
+    run(process.execPath, ['tooling/bootstrap/run.mjs', 'install'], checkout)
     const seconds = runInstall('npm run pack', process.env, checkout)
     console.log(`     npm run pack took ${seconds.toFixed(0)} s of CPU`)
   })
   await check('write the branch of packages', () =>
-    run(process.execPath, ['scripts/pack.mjs', '--branch', 'packed', '--repository', repository], checkout),
+    run(process.execPath, ['tooling/release/pack.mjs', '--branch', 'packed', '--repository', repository], checkout),
   )
   const sources = `git+${pathToFileURL(repository).href}`
   const url = `${sources}#packed`

@@ -4,8 +4,8 @@
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { root } from '../../scripts/lock.mjs'
-import { sourceFiles } from '../../scripts/source-files.mjs'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
+import { sourceFiles } from '@hearsay/bootstrap/source-files.mjs'
 
 const RECORD = join(root, '.hearsay', 'installed-packages.json')
 

@@ -4,9 +4,9 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { freePort } from '../../scripts/free-port.mjs'
-import { check } from '../kit/reports/check.mjs'
-import { HEARSAY } from '../kit/runtimes/runtimes-process.mjs'
+import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
+import { check } from '@hearsay/test-kit/reports/check.mjs'
+import { HEARSAY } from '@hearsay/test-kit/runtimes/runtimes-process.mjs'
 
 /** A preload that writes the size of each loaded file, and the loaded modules of Node.js, to descriptor 3. */
 const counter = `

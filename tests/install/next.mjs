@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
-import { run } from '../../scripts/packages/run.mjs'
-import { check } from '../kit/reports/check.mjs'
+import { run } from '@hearsay/bootstrap/commands.mjs'
+import { check } from '@hearsay/test-kit/reports/check.mjs'
 import { replaced, sample, samples, writeFiles } from './framework-samples.mjs'
 import { assertLeaves, RESPOND } from './shutdown.mjs'
 

@@ -3,9 +3,9 @@
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { NEWEST_NODE, nodeBinary } from '../../scripts/node-binary.mjs'
-import { run } from '../../scripts/packages/run.mjs'
-import { check } from '../kit/reports/check.mjs'
+import { run } from '@hearsay/bootstrap/commands.mjs'
+import { NEWEST_NODE, nodeBinary } from '@hearsay/bootstrap/node-binary.mjs'
+import { check } from '@hearsay/test-kit/reports/check.mjs'
 
 export const PROMETHEUS_CLIENTS = ['prom-client@15.1.3', '@prometheus-io/client@0.16.1']
 

@@ -2,7 +2,7 @@
 
 import { copyFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { check } from '../kit/reports/check.mjs'
+import { check } from '@hearsay/test-kit/reports/check.mjs'
 import { runAsync } from './run-async.mjs'
 
 /** Installs into `home` the packages of the first `npm install` command in a Markdown file. */

@@ -6,10 +6,10 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { requirePrograms } from '../../scripts/debian-packages.mjs'
-import { root } from '../../scripts/lock.mjs'
-import { run } from '../../scripts/packages/run.mjs'
-import { check, finish } from '../kit/reports/check.mjs'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
+import { run } from '@hearsay/bootstrap/commands.mjs'
+import { requirePrograms } from '@hearsay/test-kit/processes/debian-packages.mjs'
+import { check, finish } from '@hearsay/test-kit/reports/check.mjs'
 
 requirePrograms({ curl: 'curl', ip: 'iproute2' })
 const work = mkdtempSync(join(tmpdir(), 'hearsay-readme-'))

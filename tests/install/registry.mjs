@@ -5,8 +5,8 @@ import { once } from 'node:events'
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { freePort } from '../../scripts/free-port.mjs'
-import { run } from '../../scripts/packages/run.mjs'
+import { run } from '@hearsay/bootstrap/commands.mjs'
+import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
 
 /** Pinned, because later versions of Verdaccio need Node.js 22. */
 const VERDACCIO = 'verdaccio@6.8.0'

@@ -8,10 +8,10 @@ import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'nod
 import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
+import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
+import { check } from '@hearsay/test-kit/reports/check.mjs'
 import { Database } from '../../examples/rooms/src/database.js'
-import { freePort } from '../../scripts/free-port.mjs'
-import { root } from '../../scripts/lock.mjs'
-import { check } from '../kit/reports/check.mjs'
 
 const ROOMS = Array.from({ length: 60 }, (_, index) => `room-${index}`)
 const WRITERS = 16

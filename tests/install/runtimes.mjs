@@ -3,23 +3,23 @@
 import assert from 'node:assert/strict'
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { freePort } from '../../scripts/free-port.mjs'
-import { run } from '../../scripts/packages/run.mjs'
-import { check } from '../kit/reports/check.mjs'
+import { run } from '@hearsay/bootstrap/commands.mjs'
+import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
+import { check } from '@hearsay/test-kit/reports/check.mjs'
 import {
   checkDenials,
   checkQuickStart,
   daemonFlags,
   floodAcceptQueue,
   restrict,
-} from '../kit/runtimes/runtimes-permissions.mjs'
-import { HEARSAY, HEARSAYD, PROGRAM, Processes } from '../kit/runtimes/runtimes-process.mjs'
+} from '@hearsay/test-kit/runtimes/runtimes-permissions.mjs'
+import { HEARSAY, HEARSAYD, PROGRAM, Processes } from '@hearsay/test-kit/runtimes/runtimes-process.mjs'
 import {
   checkClientCertificates,
   checkMutualTlsCluster,
   checkServerCertificates,
   createCertificates,
-} from '../kit/runtimes/runtimes-tls.mjs'
+} from '@hearsay/test-kit/runtimes/runtimes-tls.mjs'
 
 /**
  * Checks each executable in `nodes`, and optionally Deno and Bun. `folder` has the packages installed, and its parent

@@ -9,8 +9,8 @@ import assert from 'node:assert/strict'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { freePort } from '../../scripts/free-port.mjs'
-import { Processes } from '../kit/runtimes/runtimes-process.mjs'
+import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
+import { Processes } from '@hearsay/test-kit/runtimes/runtimes-process.mjs'
 
 const START_TIMEOUT_MS = 60_000
 const KEYS = Array.from({ length: 100 }, (_, index) => `page-${index}`)

@@ -3,9 +3,9 @@
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { root } from '../../scripts/lock.mjs'
-import { run } from '../../scripts/packages/run.mjs'
-import { check } from '../kit/reports/check.mjs'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
+import { run } from '@hearsay/bootstrap/commands.mjs'
+import { check } from '@hearsay/test-kit/reports/check.mjs'
 
 /** Writes every ```ts block of each package's README as a separate program. Returns their names. */
 export function writeReadmePrograms(folder, packages) {

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { run } from '@hearsay/bootstrap/commands.mjs'
 import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
-import { run } from '../../scripts/packages/run.mjs'
 
 /** Packs a built package, and returns the path of the tarball. */
 export function pack({ name, version, folder }, into) {

@@ -2,10 +2,10 @@
 
 import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
+import { run } from '@hearsay/bootstrap/commands.mjs'
+import { check } from '@hearsay/test-kit/reports/check.mjs'
 import { buildSync } from 'esbuild'
-import { root } from '../../scripts/lock.mjs'
-import { run } from '../../scripts/packages/run.mjs'
-import { check } from '../kit/reports/check.mjs'
 
 const modules = { assert: 'node:assert', hearsay: '@hearsay/node', otel: '@opentelemetry/sdk-trace-node' }
 const program = `

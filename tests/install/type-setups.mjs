@@ -4,9 +4,9 @@ import assert from 'node:assert/strict'
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join, posix } from 'node:path'
-import { root } from '../../scripts/lock.mjs'
-import { run } from '../../scripts/packages/run.mjs'
-import { check } from '../kit/reports/check.mjs'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
+import { run } from '@hearsay/bootstrap/commands.mjs'
+import { check } from '@hearsay/test-kit/reports/check.mjs'
 
 const OPTIONS = ['--strict', '--noEmit', '--target', 'es2022', '--types', 'node']
 const typecheck = (compiler, folder, ...args) =>

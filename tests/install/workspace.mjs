@@ -7,10 +7,10 @@ import { appendFileSync, mkdtempSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { root } from '../../scripts/lock.mjs'
-import { published } from '../../scripts/packages/published.mjs'
-import { run } from '../../scripts/packages/run.mjs'
-import { check, finish } from '../kit/reports/check.mjs'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
+import { run } from '@hearsay/bootstrap/commands.mjs'
+import { published } from '@hearsay/release/published.mjs'
+import { check, finish } from '@hearsay/test-kit/reports/check.mjs'
 
 const OUTPUT_TIMEOUT_MS = 120_000
 const LOOPBACK = ['-memberlist.bind-addr=127.0.0.1', '-memberlist.bind-port=0', '-server.http-listen-port=0']

@@ -1,5 +1,5 @@
 /** Random choices for the tests with real programs. */
-import { runSeed } from '../../vitest.runs.ts'
+import { runSeed } from '@hearsay/vitest-config/runs'
 
 /** Returns the seed that `HEARSAY_TEST_SEED` selects, and prints it, so that a failure can be replayed. */
 export function announcedSeed(): number {

@@ -5,9 +5,9 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { sourceFiles } from '@hearsay/bootstrap/source-files.mjs'
+import { checkoutRoot, git } from '@hearsay/release/releases.mjs'
 import { expect, it, onTestFinished } from 'vitest'
-import { checkoutRoot, git } from '../../scripts/releases.mjs'
-import { sourceFiles } from '../../scripts/source-files.mjs'
 
 const root = checkoutRoot()
 const gitIn = (cwd: string, ...args: readonly string[]) => execFileSync('git', args, { cwd, stdio: 'pipe' })
@@ -20,7 +20,7 @@ function emptyFolder(): string {
 
 function requireHistoryIn(folder: string, env = process.env) {
   mkdirSync(folder, { recursive: true })
-  cpSync(join(root, 'scripts', 'releases.mjs'), join(folder, 'releases.mjs'))
+  cpSync(join(root, 'tooling/release/releases.mjs'), join(folder, 'releases.mjs'))
   writeFileSync(join(folder, 'pnpm-workspace.yaml'), '')
   const program = "import('./releases.mjs').then(({ requireHistory }) => requireHistory())"
   const { status, stderr } = spawnSync(process.execPath, ['-e', program], { cwd: folder, env, encoding: 'utf8' })

@@ -1,8 +1,8 @@
 /** Whole nodes of today and of releases in one cluster, on virtual time. */
-import * as today from '../../apps/node/src/index.ts'
-import type { HostProcess } from '../../packages/simulator/src/index.ts'
-import { importReleased, type Release } from '../kit/releases.ts'
-import { Simulation } from '../kit/simulation/simulation.ts'
+import * as today from '@hearsay/node'
+import type { HostProcess } from '@hearsay/simulator'
+import { importReleased, type Release } from '@hearsay/test-kit/releases.ts'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
 
 export type Version = Release | 'today'
 

@@ -1,8 +1,8 @@
 // Tests that an acknowledged write survives an old deletion and a member with a fast clock, using daemon and CLI
 // processes.
 import { execFile } from 'node:child_process'
+import { fetchApi } from '@hearsay/test-kit/processes/http-api.ts'
 import { describe, expect, it } from 'vitest'
-import { fetchApi } from '../../../tests/kit/processes/http-api.ts'
 import {
   type DaemonProcess,
   eventually,

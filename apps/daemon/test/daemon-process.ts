@@ -2,8 +2,8 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { fetchApi } from '@hearsay/test-kit/processes/http-api.ts'
 import { afterAll, beforeAll } from 'vitest'
-import { fetchApi } from '../../../tests/kit/processes/http-api.ts'
 import type { ReadyLine } from '../src/daemon.ts'
 
 const home = join(import.meta.dirname, '..')

@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { MAX_INPUT_BYTES } from '@hearsay/cli/src/decode.ts'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { MAX_INPUT_BYTES } from '../../../packages/cli/src/decode.ts'
 import { command } from '../src/command.ts'
 import { FakeIo } from './fake-io.ts'
 

@@ -2,8 +2,8 @@
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { promisify } from 'node:util'
+import { fetchApi } from '@hearsay/test-kit/processes/http-api.ts'
 import { expect } from 'vitest'
-import { fetchApi } from '../../../tests/kit/processes/http-api.ts'
 import { type DaemonProcess, eventually, json, program, start } from './daemon-process.ts'
 
 export const keyOf = (name: string, sizeBytes = 32) => createHash('sha256').update(name).digest().subarray(0, sizeBytes)

@@ -1,7 +1,8 @@
 // Goal: the commands show the moves of a ring with handover, and forget moves an instance's data first. Method: real
 // nodes on loopback, and a daemon that does not know the ring's definition.
+
+import { HandoverRing, ITEM_COUNT } from '@hearsay/test-kit/processes/handover-ring.ts'
 import { expect, it, onTestFinished } from 'vitest'
-import { HandoverRing, ITEM_COUNT } from '../../../tests/kit/processes/handover-ring.ts'
 import { command } from '../src/command.ts'
 import type { ReadyLine } from '../src/daemon.ts'
 import { main } from '../src/main.ts'

@@ -1,7 +1,7 @@
 // Tests the exit status of a daemon that is stopped before it has reached its seed.
 import { createNode, type NodeOptions, register } from '@hearsay/node'
+import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
 import { expect, it } from 'vitest'
-import { freePort } from '../../../scripts/free-port.mjs'
 import { main } from '../src/main.ts'
 import { FakeIo } from './fake-io.ts'
 

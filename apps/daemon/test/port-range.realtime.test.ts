@@ -1,7 +1,8 @@
 // Goal: daemons that share a host and a port range need no names.
+
+import { apiToken, TOKEN_FILE } from '@hearsay/test-kit/processes/http-api.ts'
+import { freeRange } from '@hearsay/test-kit/processes/ports.ts'
 import { expect, it } from 'vitest'
-import { apiToken, TOKEN_FILE } from '../../../tests/kit/processes/http-api.ts'
-import { freeRange } from '../../../tests/kit/processes/ports.ts'
 import { eventually, startOnHost, useBundle } from './daemon-process.ts'
 
 useBundle()

@@ -3,8 +3,8 @@ import { execFileSync, type StdioOptions, spawn, spawnSync } from 'node:child_pr
 import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { fetchApi } from '@hearsay/test-kit/processes/http-api.ts'
 import { describe, expect, it } from 'vitest'
-import { fetchApi } from '../../../tests/kit/processes/http-api.ts'
 import { eventually, json, program, start, useBundle } from './daemon-process.ts'
 
 useBundle()

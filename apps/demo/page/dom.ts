@@ -1,8 +1,8 @@
 /** The live page's DOM helpers, and those for controls. */
-import { mark, say } from '../../../packages/admin/page/dom.ts'
+import { mark, say } from '@hearsay/admin/page/dom.ts'
 import type { MemberJson } from '../src/page/state.ts'
 
-export { byId, element, keeper, mark, say, shape } from '../../../packages/admin/page/dom.ts'
+export { byId, element, keeper, mark, say, shape } from '@hearsay/admin/page/dom.ts'
 
 /** Unlike `disabled`, this keeps the keyboard's focus on a button that its own action has made unavailable. */
 export const enable = (button: Element, isEnabled: boolean): void => mark(button, 'aria-disabled', String(!isEnabled))

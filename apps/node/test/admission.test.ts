@@ -2,8 +2,8 @@
 // a socket opens, and members on loopback. Strangers on other hosts are tested in the chaos suite.
 import { Memberlist, type MemberlistOptions } from '@hearsay/membership'
 import { type Transport, udpTcpTransport } from '@hearsay/transport'
+import { authority } from '@hearsay/transport/test/certificates.ts'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { authority } from '../../../packages/transport/test/certificates.ts'
 import { createNode, type HearsayNode, memoryNetwork, type NodeOptions, observe } from '../src/index.ts'
 import { resolveOptions } from '../src/options.ts'
 

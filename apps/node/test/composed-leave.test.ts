@@ -9,10 +9,10 @@ import { Memberlist } from '@hearsay/membership'
 import { Messaging } from '@hearsay/messaging'
 import { DataDir } from '@hearsay/persistence'
 import { MemberRings, PartitionRing, partitionRingDesc, Ring, ringDesc } from '@hearsay/ring'
+import { codeLogger } from '@hearsay/test-kit/simulation/loggers.ts'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
 import { memoryNetwork } from '@hearsay/transport'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { codeLogger } from '../../../tests/kit/simulation/loggers.ts'
-import { Simulation } from '../../../tests/kit/simulation/simulation.ts'
 import { soon, tuning } from './nodes.ts'
 
 const text = register<string>()

@@ -2,8 +2,8 @@
 // match the text.
 import { lastWriterMap, orSet, register } from '@hearsay/kv'
 import { memoryNetwork } from '@hearsay/transport'
+import { hasLoopbackRange } from '@hearsay/transport/test/host-network.ts'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
-import { hasLoopbackRange } from '../../../packages/transport/test/host-network.ts'
 import { createNode } from '../src/create-node.ts'
 import type { HearsayNode } from '../src/node.ts'
 import { cluster, failure, soon, start } from './nodes.ts'

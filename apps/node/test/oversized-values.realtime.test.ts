@@ -1,7 +1,8 @@
 // Goal: every call refuses a value whose encoding would be enormous, names the limit, and leaves the member running.
 // Method: two nodes in a process with a small heap.
+
+import { runCapped } from '@hearsay/test-kit/processes/capped.ts'
 import { expect, it } from 'vitest'
-import { runCapped } from '../../../tests/kit/processes/capped.ts'
 
 const program = `
 import { createNode, defineKey, lastWriterMap, orSet, register } from '@hearsay/node'

@@ -1,9 +1,10 @@
 // Goal: with default options, members reconnect through their seed after it leaves or crashes.
 // Method: nodes on loopback sockets, all with one node as their seed, which stops and restarts. How long that takes
 // depends on the machine's load, so the simulations check it.
+
+import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
+import { hasLoopbackRange } from '@hearsay/transport/test/host-network.ts'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { hasLoopbackRange } from '../../../packages/transport/test/host-network.ts'
-import { freePort } from '../../../scripts/free-port.mjs'
 import { createNode } from '../src/create-node.ts'
 import type { HearsayNode } from '../src/node.ts'
 import type { NodeOptions } from '../src/options.ts'

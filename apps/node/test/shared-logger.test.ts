@@ -1,7 +1,7 @@
+import { createAdmin } from '@hearsay/admin'
+import { shardedState } from '@hearsay/sharding'
 import { memoryNetwork } from '@hearsay/transport'
 import { describe, expect, it, vi } from 'vitest'
-import { createAdmin } from '../../../packages/admin/src/index.ts'
-import { shardedState } from '../../../packages/sharding/src/index.ts'
 import { createNode, type HearsayNode, type Logger } from '../src/index.ts'
 
 type Provoke = (node: HearsayNode, options: { readonly logger?: Logger | false }) => Promise<void>

@@ -5,8 +5,8 @@ import { execFileSync, spawn } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
-import { freePort } from '../../../scripts/free-port.mjs'
 
 const home = join(import.meta.dirname, '..')
 const bundle = join(home, 'node_modules', '.cache', `bundle-${process.pid}`)

@@ -1,9 +1,9 @@
 // Goal: two browser windows on two servers share one chat, and a window fails over when its server is killed. Method:
 // real Chromium loads the pages. A full run saves screenshots in the folder `pictures`.
 import { join } from 'node:path'
+import { openBrowser, views } from '@hearsay/admin/browser/looking.ts'
+import { isFull } from '@hearsay/vitest-config/runs'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { openBrowser, views } from '../../../packages/admin/browser/looking.ts'
-import { isFull } from '../../../vitest.runs.ts'
 import { startChat } from '../test/start-chat.js'
 
 let browser

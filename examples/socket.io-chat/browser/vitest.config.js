@@ -1,6 +1,7 @@
 // Tests that need Chromium. They are not part of `npm test`; tests/programs/browser/main.mjs runs them.
+
+import { nativeSources, shared } from '@hearsay/vitest-config'
 import { defineConfig } from 'vitest/config'
-import { nativeSources, shared } from '../../../vitest.shared.ts'
 
 export default defineConfig({
   ...shared,

@@ -1,7 +1,8 @@
 /** Checks the layout and accessibility of a page. */
+
+import { isFull } from '@hearsay/vitest-config/runs'
 import axe from 'axe-core'
 import type { Page, ViewportSize } from 'playwright-core'
-import { isFull } from '../../../vitest.runs.ts'
 import { views } from './looking.ts'
 
 interface View {

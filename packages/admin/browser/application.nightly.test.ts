@@ -2,9 +2,9 @@
 // so that rates are exact. The screenshot `application-light` is the manual's `live-page-light.png`.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type HearsayNode, lastWriterMap } from '@hearsay/node'
+import { shardedState } from '@hearsay/sharding'
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
-import { shardedState } from '../../sharding/src/index.ts'
 import { ManualSystem } from '../test/manual-system.ts'
 import { accessibilityProblems } from './accessible.ts'
 import { cluster } from './cluster.ts'

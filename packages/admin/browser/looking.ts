@@ -3,8 +3,8 @@ import { mkdirSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { isFull } from '@hearsay/vitest-config/runs'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
-import { isFull } from '../../../vitest.runs.ts'
 import { createAdmin } from '../src/admin.ts'
 import type { AdminNode } from '../src/admin-node.ts'
 import { requestListener } from '../src/node.ts'
@@ -13,7 +13,7 @@ import type { AdminSystem } from '../src/system.ts'
 /** The git-ignored directory for screenshots. */
 const pictures = join(import.meta.dirname, 'pictures')
 
-export { openBrowser } from '../../../tests/kit/processes/chromium.mjs'
+export { openBrowser } from '@hearsay/test-kit/processes/chromium.mjs'
 
 /** The display settings for screenshots. */
 export const views = {

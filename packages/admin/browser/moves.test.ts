@@ -1,7 +1,7 @@
 // Opens the page of a ring with handover in Chromium, on a member that only reads the ring.
 import { memoryNetwork } from '@hearsay/node'
+import { HandoverRing } from '@hearsay/test-kit/processes/handover-ring.ts'
 import { expect, it, onTestFinished } from 'vitest'
-import { HandoverRing } from '../../../tests/kit/processes/handover-ring.ts'
 import { accessibilityProblems } from './accessible.ts'
 import { look, openBrowser } from './looking.ts'
 

@@ -1,6 +1,7 @@
 // Configuration of the tests that need Chromium. tests/programs/browser/main.mjs runs them; `npm test` does not.
+
+import { nativeSources, shared, usual } from '@hearsay/vitest-config'
 import { defineConfig } from 'vitest/config'
-import { nativeSources, shared, usual } from '../../../vitest.shared.ts'
 
 export default defineConfig({
   ...shared,

@@ -1,8 +1,8 @@
 // Tests versions, conditional requests and backups while keys expire, are deleted and are created again.
 import { counter, KvStore, lastWriterMap, orSet, register } from '@hearsay/kv'
+import { growOnlySet } from '@hearsay/kv/test/grow-only-set.ts'
+import { VirtualSystem } from '@hearsay/kv/test/virtual-system.ts'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { growOnlySet } from '../../kv/test/grow-only-set.ts'
-import { VirtualSystem } from '../../kv/test/virtual-system.ts'
 import { createAdmin } from '../src/admin.ts'
 import { apiToken, caller, FakeNode, halves } from './fake-node.ts'
 

@@ -1,8 +1,8 @@
 // Tests merging, replacing and rejecting values over HTTP, with a real store.
 import { encodeFullState, encodePair } from '@hearsay/kv/internal'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { abandoned, authorized, halves, problemType, setUp } from './fake-node.ts'
 
 const ring = '/api/v1/kv/collectors%2Fring'

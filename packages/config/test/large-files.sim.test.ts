@@ -2,9 +2,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { runCapped } from '@hearsay/test-kit/processes/capped.ts'
+import { isFull } from '@hearsay/vitest-config/runs'
 import { afterAll, expect, it } from 'vitest'
-import { runCapped } from '../../../tests/kit/processes/capped.ts'
-import { isFull } from '../../../vitest.runs.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'hearsay-capped-files-'))
 afterAll(() => rmSync(folder, { recursive: true }))

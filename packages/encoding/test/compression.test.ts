@@ -1,8 +1,9 @@
 // Property tests of both decompressors: valid input round-trips, corrupt input yields output or a DecodeError, and
 // memory stays bounded.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { ByteReader, readUvarint32, toHex } from '../src/bytes.ts'
 import { DecodeError } from '../src/errors.ts'
 import { compressLzw, uncompressLzw } from '../src/lzw.ts'

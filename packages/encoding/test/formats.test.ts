@@ -1,8 +1,9 @@
 // Property tests of varints, protobuf fields, strings and hex: values round-trip, and corrupt input throws only a
 // DecodeError.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import {
   ByteReader,
   fromHex,

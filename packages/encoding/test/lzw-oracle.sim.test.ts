@@ -1,7 +1,8 @@
 // Compares the LZW encoder with a simple one that uses a map as its dictionary.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { toHex } from '../src/bytes.ts'
 import { compressLzw, uncompressLzw } from '../src/lzw.ts'
 import { payloads } from './property-samples.ts'

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { fromHex, toHex } from '../src/bytes.ts'
 import { compressLzw, compressLzwWithin, uncompressLzw } from '../src/lzw.ts'
 import { lcg, lzwStream, reasonOf, utf8 } from './samples.ts'

@@ -1,6 +1,6 @@
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { fromHex, toHex } from '../src/bytes.ts'
 import { EncodingError } from '../src/errors.ts'
 import { delimitedSize, FieldReader, FieldWriter, packedUint32Size, RepeatedUint32, tagSize } from '../src/protobuf.ts'

@@ -1,8 +1,8 @@
 // Compares LZW with sizes and checksums recorded from Go, and snappy with another implementation.
 import { crc32 } from 'node:zlib'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { fromHex, toHex } from '../src/bytes.ts'
 import { DecodeError } from '../src/errors.ts'
 import { compressLzw, uncompressLzw } from '../src/lzw.ts'

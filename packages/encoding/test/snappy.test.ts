@@ -1,7 +1,7 @@
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import * as snappyjs from 'snappyjs'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { fromHex, toHex } from '../src/bytes.ts'
 import { compressSnappy, SnappyPieces, uncompressSnappy } from '../src/snappy.ts'
 import { lcg, reasonOf, utf8 } from './samples.ts'

@@ -1,7 +1,8 @@
 // A cached string always equals what `decodeText` returns.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { decodeText, MAX_CACHED_TEXT_BYTES, TextCache } from '../src/text.ts'
 import { utf8 } from './samples.ts'
 

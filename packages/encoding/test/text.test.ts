@@ -1,6 +1,6 @@
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { fromHex, toHex } from '../src/bytes.ts'
 import { compareBytes, compareText, decodeText, encodeText, textSize, writeText } from '../src/text.ts'
 import { utf8 } from './samples.ts'

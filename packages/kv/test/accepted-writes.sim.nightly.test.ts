@@ -1,9 +1,9 @@
 // Any value that a write accepts must be readable by peers and after a restart, even with arbitrary arguments from
 // plain JavaScript.
 import { runInNewContext } from 'node:vm'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import type { KvStore } from '../src/store/kv-store.ts'
 import { KvError } from '../src/types/errors.ts'
 import type { AnyValueType } from '../src/types/value-type.ts'

@@ -1,7 +1,8 @@
 // Tests the encoding of pairs and full states against recorded dskit messages and corrupt input.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { decodeFullState, decodePair, encodeFullState, encodePair, type KvPair } from '../src/replica/codec.ts'
 import { asUnixMs } from '../src/types/system.ts'
 

@@ -1,9 +1,9 @@
 /** Members composed with `replicate` from a real memberlist and messaging, on virtual time. */
 import { Memberlist, type MemberlistOptions } from '@hearsay/membership'
 import { Messaging } from '@hearsay/messaging'
-import { codeLogger } from '../../../tests/kit/simulation/loggers.ts'
-import { Sidecar } from '../../../tests/kit/simulation/sidecar.ts'
-import { Simulation } from '../../../tests/kit/simulation/simulation.ts'
+import { codeLogger } from '@hearsay/test-kit/simulation/loggers.ts'
+import { Sidecar } from '@hearsay/test-kit/simulation/sidecar.ts'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
 import { KvStore, type KvStoreOptions, register, replicate } from '../src/index.ts'
 
 interface Options {

@@ -1,7 +1,7 @@
 // The cost of expiry, encoding and merging depends on the change, not on the store's size or history.
 
+import { countSteps } from '@hearsay/test-kit/steps.ts'
 import { describe, expect, it } from 'vitest'
-import { countSteps } from '../../../tests/kit/steps.ts'
 import type { AnyValueType } from '../src/types/value-type.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { orSet } from '../src/values/or-set.ts'

@@ -1,7 +1,8 @@
 // Tests the three ways to reset a counter: clear(), deleting the key, and fixed windows.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { decodeSnapshot, encodePair, encodeSnapshot } from '../src/replica/codec.ts'
 import type { KvStore } from '../src/store/kv-store.ts'
 import { asUnixMs } from '../src/types/system.ts'

@@ -1,7 +1,8 @@
 // Anti-entropy backs off from a value that a store rejects, fetches it once the cause has ended, and does not mistake
 // expiry under different clocks for a disagreement.
+
+import { recorded } from '@hearsay/test-kit/simulation/seeds.ts'
 import { describe, expect, it } from 'vitest'
-import { recorded } from '../../../tests/kit/simulation/seeds.ts'
 import type { KvStore } from '../src/store/kv-store.ts'
 import type { KvStoreOptions } from '../src/types/options.ts'
 import { asUnixMs, type KvSystem } from '../src/types/system.ts'

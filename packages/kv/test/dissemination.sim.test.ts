@@ -1,6 +1,7 @@
 // Tests direct connections with large clusters, values and bursts.
+
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { describe, expect, it } from 'vitest'
-import { nightlyOnly } from '../../../vitest.runs.ts'
 import { MAX_PAIR_BYTES } from '../src/connections/messages.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { register } from '../src/values/register.ts'

@@ -1,7 +1,8 @@
 // The indexes that find expired entries and keys agree with a scan.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { DueKeys } from '../src/replica/due-keys.ts'
 import { ChunkedMap } from '../src/values/chunked-map.ts'
 

@@ -1,7 +1,8 @@
 // Tests which changes the state machines send to each other, and which they omit.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { decodePair, encodePair } from '../src/replica/codec.ts'
 import { asUnixMs } from '../src/types/system.ts'
 import { contents, gossip, mapType, Peer, pushPull, stateOf } from './machine-peer.ts'

@@ -2,9 +2,9 @@
 // histories of a small cluster on virtual time, of single tables with items large enough to reach their limits,
 // and of the parts that such a cluster does not reach. A class without `assertInvariants` is checked from outside.
 import { sumOf } from '@hearsay/runtime/internal'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { AntiEntropy } from '../src/anti-entropy/anti-entropy.ts'
 import { UnappliedPairs } from '../src/anti-entropy/unapplied-pairs.ts'
 import { AckTimeout } from '../src/connections/ack-timeout.ts'

@@ -1,8 +1,9 @@
 // The cost of changing a map or a set depends on the change, not on the size. The tests count accesses to 10,000
 // entries, and use the naive algorithm, which visits every entry, as the oracle.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { KvStore } from '../src/store/kv-store.ts'
 import { asUnixMs } from '../src/types/system.ts'
 import { ChunkedMap } from '../src/values/chunked-map.ts'

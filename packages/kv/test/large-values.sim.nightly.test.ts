@@ -1,8 +1,9 @@
 // Decoding large values and states in steps gives the same result. The tests use a type with 50 steps and a manual
 // event loop.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { encodeFullState, encodePair } from '../src/replica/codec.ts'
 import { Reading } from '../src/replica/reading.ts'
 import { PairQueue } from '../src/store/pair-queue.ts'

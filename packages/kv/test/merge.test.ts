@@ -1,7 +1,8 @@
 // Tests how one state machine merges received pairs and local edits.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { decodePair } from '../src/replica/codec.ts'
 import { contents, GONE, mapType, Peer, START, stateOf } from './machine-peer.ts'
 

@@ -1,9 +1,9 @@
 // The value codec encodes and decodes only plain data, even if the input is hostile.
 import { MAX_VALUE_FIELDS, MAX_VALUE_OBJECTS } from '@hearsay/encoding/internal'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { Packr } from 'msgpackr'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { decodeValue, encodeValue, MAX_VALUE_DEPTH, type PlainValue } from '../src/values/msgpack.ts'
 
 const hex = (text: string) => Uint8Array.from(Buffer.from(text.replace(/\s+/g, ''), 'hex'))

@@ -1,7 +1,8 @@
 // Tests the add-wins set: its merge laws, its own rules, and lagging replicas against a model.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { checkLaws, type Random } from '../src/laws.ts'
 import { decodeFullState } from '../src/replica/codec.ts'
 import { asUnixMs } from '../src/types/system.ts'

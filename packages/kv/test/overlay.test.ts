@@ -1,6 +1,6 @@
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { NEIGHBOURS, Overlay } from '../src/connections/overlay.ts'
 
 const named = (count: number) => Array.from({ length: count }, (_, index) => `m${String(index).padStart(5, '0')}`)

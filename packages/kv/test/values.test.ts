@@ -1,7 +1,8 @@
 // Tests the merge laws and the specific rules of `register` and `lastWriterMap`.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { checkLaws, type Random } from '../src/laws.ts'
 import { asUnixMs, MAX_CLOCK_SKEW_MS } from '../src/types/system.ts'
 import { ChunkedMap } from '../src/values/chunked-map.ts'

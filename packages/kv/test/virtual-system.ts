@@ -1,4 +1,4 @@
-import { varied } from '../../../tests/kit/simulation/seeds.ts'
+import { varied } from '@hearsay/test-kit/simulation/seeds.ts'
 import type { KvSystem } from '../src/types/system.ts'
 import { asUnixMs } from '../src/types/system.ts'
 import { START } from './machine-peer.ts'

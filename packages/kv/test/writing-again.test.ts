@@ -1,7 +1,8 @@
 // Tests writes to a deleted key, for types with `writtenAfter`, in every order of arrival.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { decodeFullState, decodePair, encodePair } from '../src/replica/codec.ts'
 import { KvStore } from '../src/store/kv-store.ts'
 import { asUnixMs } from '../src/types/system.ts'

@@ -1,9 +1,9 @@
 // Goal: the Kubernetes client trusts an intermediate CA without its root, as client-go does. Method: a real KubeConfig,
 // and a stand-in HTTPS server on loopback.
 import { createServer } from 'node:https'
+import { type Certificate, intermediates, trustsIntermediates } from '@hearsay/transport/test/certificates.ts'
 import { KubeConfig } from '@kubernetes/client-node'
 import { expect, it, onTestFinished } from 'vitest'
-import { type Certificate, intermediates, trustsIntermediates } from '../../transport/test/certificates.ts'
 import { ask } from '../src/stores/kubernetes-api.ts'
 
 const { trusted, own, sibling } = await intermediates()

@@ -1,9 +1,10 @@
 // Addresses are stored unchanged, and match in both their IPv4 and IPv4-mapped forms. The column is compared with an
 // array while it grows and receives 16-byte addresses. `formatAddress` defines which addresses are equal.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import { formatAddress } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { AddressColumn, hashEndpoint } from '../src/table/endpoint-index.ts'
 
 const PORT = 7946

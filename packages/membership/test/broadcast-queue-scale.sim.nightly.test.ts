@@ -1,9 +1,10 @@
 // A very long queue behaves like a short one. Long runs of all operations are compared with a reference queue that has
 // one sorted list per class.
+
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { Part } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { nightlyOnly } from '../../../vitest.runs.ts'
 import { BroadcastQueue } from '../src/dissemination/broadcast-queue.ts'
 import type { BroadcastClass, BroadcastEnd } from '../src/types/broadcast.ts'
 

@@ -1,11 +1,11 @@
 // The queue orders, replaces and ends items as documented. It is compared with the tests of memberlist and dskit, and
 // with a list that is sorted at each step.
 
+import { runs } from '@hearsay/vitest-config/runs'
 import { Part } from '@hearsay/wire'
 import { MAX_STREAM_USER_BYTES } from '@hearsay/wire/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import {
   BroadcastQueue,
   MAX_QUEUED_CONTROL_BYTES,

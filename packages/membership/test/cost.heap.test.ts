@@ -1,7 +1,8 @@
 // The cost of an operation does not depend on the size of the collection. Each test compares two sizes.
+
+import { countSteps } from '@hearsay/test-kit/steps.ts'
 import { Part } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
-import { countSteps } from '../../../tests/kit/steps.ts'
 import { BroadcastQueue } from '../src/dissemination/broadcast-queue.ts'
 import { EndpointIndex } from '../src/table/endpoint-index.ts'
 

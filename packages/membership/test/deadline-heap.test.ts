@@ -1,8 +1,9 @@
 // Entries are removed in time order, ties in insertion order, and the deadline always tracks the first entry. The heap
 // is compared with a sorted array.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { DeadlineHeap, Deadlines, deadlineOrder, type Timed } from '../src/table/deadlines.ts'
 
 interface Ticket extends Timed {

@@ -1,8 +1,9 @@
 // The index finds the members at an endpoint, at a cost that attackers cannot raise. It is compared with a map, using
 // few distinct hashes so that chains are long.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { EndpointIndex, MAX_CHAIN_STEPS } from '../src/table/endpoint-index.ts'
 
 /** Returns all records with exactly this hash, and asserts that its chain contains no removed record. */

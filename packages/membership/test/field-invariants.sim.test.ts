@@ -1,9 +1,10 @@
 // Goal: `assertInvariants` passes after any input.
 // Method: random histories of one state machine, and of a whole member in a cluster with faults.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import type { Ping } from '@hearsay/wire'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { lan } from '../src/types/tuning.ts'
 import { Bench, indirectPingFor, packets, probing } from './harness.ts'
 import { inputsOf, peer, step, tuning } from './history.ts'

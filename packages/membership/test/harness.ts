@@ -2,6 +2,8 @@
  * Drives state machines on virtual time. A `Bench` holds one machine and its effects. A `Cluster` connects several, and
  * passes messages by reference after a delay.
  */
+
+import { varied } from '@hearsay/test-kit/simulation/seeds.ts'
 import {
   type Alive,
   formatAddress,
@@ -14,7 +16,6 @@ import {
   type Versions,
 } from '@hearsay/wire'
 import { defaultVersions } from '@hearsay/wire/internal'
-import { varied } from '../../../tests/kit/simulation/seeds.ts'
 import { Machine } from '../src/machine/machine.ts'
 import type { MachineOptions } from '../src/status/context.ts'
 import type { Effect, Input, Outcome } from '../src/types/inputs-effects.ts'

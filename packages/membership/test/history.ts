@@ -4,11 +4,11 @@
  * before and after an input.
  */
 
+import { runs } from '@hearsay/vitest-config/runs'
 import type { NodeState, PacketMessage } from '@hearsay/wire'
 import { defaultVersions } from '@hearsay/wire/internal'
 import fc from 'fast-check'
 import { expect } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import type { Effect, Input } from '../src/types/inputs-effects.ts'
 import type { Member } from '../src/types/members.ts'
 import type { Policy } from '../src/types/policy.ts'

@@ -1,8 +1,9 @@
 // What an alive, suspect or dead message changes, for each status of the record and for lower, equal and higher
 // incarnations.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { judge, type Verdict } from '../src/status/status-changes.ts'
 import type { MemberStatus } from '../src/types/members.ts'
 import { aliveOf, Bench, endpoint, events } from './harness.ts'

@@ -1,9 +1,9 @@
 // Goal: the classes around the state machine keep the invariants that they state beside their fields, up to their
 // bounds. Method: random histories of one instance, compared with a simple model.
 import { type Deferred, deferred } from '@hearsay/runtime/internal'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { MAX_UNREAD_CONNECTION_BYTES, type MemberConnection } from '../src/io/connections.ts'
 import { IncarnationKeeper, SAVE_INTERVAL_MS } from '../src/io/incarnation.ts'
 import { MergeDecisions } from '../src/io/merge-decisions.ts'

@@ -1,11 +1,11 @@
 // Invariants of the broadcast queue and of packets, checked with random items and budgets. Each item's completion is
 // recorded.
 
+import { runs } from '@hearsay/vitest-config/runs'
 import { Part } from '@hearsay/wire'
 import { MAX_COMPOUND_PARTS, MAX_PART_BYTES } from '@hearsay/wire/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { BroadcastQueue, type TransmitLimits } from '../src/dissemination/broadcast-queue.ts'
 import type { BroadcastClass, BroadcastEnd } from '../src/types/broadcast.ts'
 import type { Effect } from '../src/types/inputs-effects.ts'

@@ -1,11 +1,11 @@
 // Invariants of records and suspicions, checked after every input of the random histories from `history.ts`. See also
 // `invariants-detector.test.ts`, `invariants-queue.test.ts` and `invariants-commands.test.ts`.
 
+import { runs } from '@hearsay/vitest-config/runs'
 import type { PacketMessage } from '@hearsay/wire'
 import { defaultVersions } from '@hearsay/wire/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import type { Effect, Input } from '../src/types/inputs-effects.ts'
 import { aliveOf, Bench, events, reasons, settled, stateOf } from './harness.ts'
 import {

@@ -1,7 +1,8 @@
 // Metadata is stored unchanged, however often it grows and shrinks. The column is compared with a map of arrays.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { MetaColumn } from '../src/table/meta-column.ts'
 
 const bytes = (length: number, fill: number): Uint8Array => new Uint8Array(length).fill(fill)

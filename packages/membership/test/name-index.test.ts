@@ -1,8 +1,9 @@
 // The index finds any name like a map does, and crafted names cannot make lookups slow. The same random operations run
 // on the index and on a map, with random keys, with degenerate keys, and with names crafted to collide.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { NAME_KEYS, NameIndex } from '../src/table/name-index.ts'
 import { seeded } from './harness.ts'
 

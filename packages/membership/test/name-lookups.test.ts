@@ -8,8 +8,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { nodeClock } from '@hearsay/runtime/internal'
+import { type Reply, startNameServer, type Zone } from '@hearsay/test-kit/servers/name-server.ts'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { type Reply, startNameServer, type Zone } from '../../../tests/kit/servers/name-server.ts'
 import { addressesInHosts, fullNames, hostsFile, nameServersIn, queryTimeoutMs } from '../src/dns/files.ts'
 import { dnsError, findRecords } from '../src/dns/search.ts'
 import { nameResolver } from '../src/dns/system.ts'
@@ -109,7 +109,7 @@ it.skipIf(process.platform === 'win32')('reports EMFILE without free descriptors
       results.push(await Promise.all([resolver.addresses('a'), resolver.services('a')].map((it) => it.catch((error) => error.code))))
     console.log(JSON.stringify(results))`
   // Node.js 20 cannot run TypeScript without these hooks.
-  const hooks = new URL('../../../scripts/vitest/register-hooks.mjs', import.meta.url)
+  const hooks = new URL('../../../tooling/vitest/register-hooks.mjs', import.meta.url)
   const node = [process.execPath, '-C', '@hearsay/source', `--import=${hooks}`, '--input-type=module', '-e', program]
   const results = JSON.parse((await promisify(execFile)('sh', ['-c', 'ulimit -n 128; exec "$0" "$@"', ...node])).stdout)
   expect(results[0]).toEqual(['EMFILE', 'EMFILE'])

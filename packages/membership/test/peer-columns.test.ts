@@ -1,8 +1,9 @@
 // The member table behaves like a map of objects. The same random operations run on both, and all values are compared.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import { formatAddress, type Versions } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { hashEndpoint } from '../src/table/endpoint-index.ts'
 import { PeerColumns } from '../src/table/member-table.ts'
 import { mixed } from '../src/types/integer-hash.ts'

@@ -4,11 +4,11 @@
  * incompatible versions, as both requests and replies.
  */
 
+import { runs } from '@hearsay/vitest-config/runs'
 import { encodeStreamMessage, type NodeState, type PushPull, StreamReader } from '@hearsay/wire'
 import { defaultVersions } from '@hearsay/wire/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import type { Effect } from '../src/types/inputs-effects.ts'
 import type { MemberStatus } from '../src/types/members.ts'
 import { faithful } from '../src/types/policy.ts'

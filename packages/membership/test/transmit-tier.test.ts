@@ -1,7 +1,8 @@
 // A `TransmitTier` behaves like a sorted array under random operations in any order.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { TransmitTier } from '../src/dissemination/broadcast-order.ts'
 
 interface Item {

@@ -1,9 +1,10 @@
 // Equal version combinations are stored once, and only while a record uses them. The pool is compared with an array of
 // objects.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import type { Versions } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { MAX_VERSION_KINDS, VersionPool } from '../src/table/version-pool.ts'
 import { range, versionsOf } from './harness.ts'
 

@@ -1,8 +1,9 @@
 /** Runs complete `Memberlist`s on the simulator's virtual time. */
-import { type MemoryNetwork, type MemoryNetworkOptions, memoryNetwork, seededRandom } from '@hearsay/transport'
-import { varied } from '../../../tests/kit/simulation/seeds.ts'
+
 // By path, because a dependency on the simulator would be a cycle.
-import { World as SimulatedWorld } from '../../simulator/src/world.ts'
+import { World as SimulatedWorld } from '@hearsay/simulator/src/world.ts'
+import { varied } from '@hearsay/test-kit/simulation/seeds.ts'
+import { type MemoryNetwork, type MemoryNetworkOptions, memoryNetwork, seededRandom } from '@hearsay/transport'
 import { Memberlist } from '../src/api/memberlist.ts'
 import type { MemberlistOptions } from '../src/options/options.ts'
 import type { NodeSystem } from '../src/options/system.ts'

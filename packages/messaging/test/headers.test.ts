@@ -1,8 +1,9 @@
 // Goal: headers arrive as they were given, invalid ones get a coded error, and no bytes make the decoder throw or
 // exceed a limit.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import {
   decodeHeaders,
   encodeHeaders,

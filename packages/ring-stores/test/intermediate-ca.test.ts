@@ -2,8 +2,8 @@
 // which speaks only TLS and HTTP, records whether a request arrives.
 import { createSecureServer } from 'node:http2'
 import { createEtcdClient } from '@hearsay/etcd'
+import { type Certificate, intermediates, trustsIntermediates } from '@hearsay/transport/test/certificates.ts'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { type Certificate, intermediates, trustsIntermediates } from '../../transport/test/certificates.ts'
 import { consulRingStore } from '../src/index.ts'
 
 const { trusted, own, sibling } = await intermediates()

@@ -1,8 +1,8 @@
 // Checks that the ring codec is byte-compatible with Go, using recorded rings, random rings and corrupt input.
 import { compressSnappy, DecodeError, FieldWriter, uncompressSnappy } from '@hearsay/encoding'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { decodeRing, decodeRingInSteps, InstanceReader, MAX_RING_INSTANCES } from '../src/instances/decode.ts'
 import { encodeInstance, encodeRing, encodeRingMessage } from '../src/instances/encode.ts'
 import { InstanceDesc, InstanceState } from '../src/instances/instance-desc.ts'

@@ -1,8 +1,8 @@
 // Goal: a member measures the delay of each beacon once, and never of its own. Method: one tracker on virtual time.
 import { asUnixMs } from '@hearsay/kv'
 import { DEFAULT_BUCKETS_S, Histogram } from '@hearsay/kv/internal'
+import { warningLogger } from '@hearsay/test-kit/simulation/loggers.ts'
 import { describe, expect, it } from 'vitest'
-import { warningLogger } from '../../../tests/kit/simulation/loggers.ts'
 import { DelayTracker, type DelayTrackerOptions } from '../src/api/delay-tracker.ts'
 import { beacon, DELAY_TRACKER_KEY, propagationDelayTracker } from '../src/mimir/beacons.ts'
 import { Members } from './members.ts'

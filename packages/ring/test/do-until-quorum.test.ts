@@ -1,9 +1,9 @@
 // Checks on virtual time that doUntilQuorum behaves like dskit's DoUntilQuorum, returns or cleans up every result once,
 // and leaves no call running.
 import { getEventListeners } from 'node:events'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { doBatch } from '../src/requests/batch.ts'
 import {
   type CallContext,

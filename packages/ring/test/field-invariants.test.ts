@@ -1,8 +1,9 @@
 // Goal: the helpers of a registration and of a ring keep the invariants that they state beside their fields.
 // Method: random histories, after each step of which their results and warnings are compared with a simple model.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { MAX_COMPARED_SETTINGS, SettingsWatch } from '../src/api/settings-watch.ts'
 import { InstanceState } from '../src/instances/instance-desc.ts'
 import { type ClusterView, SETTINGS_COMPONENT, withRandomId } from '../src/instances/marks.ts'

@@ -1,7 +1,8 @@
 // Goal: only an instance that has stopped is forgotten, and its tombstone does not block its return. Method: one case
 // for each condition, on virtual time.
+
+import { codeLogger } from '@hearsay/test-kit/simulation/loggers.ts'
 import { describe, expect, it } from 'vitest'
-import { codeLogger } from '../../../tests/kit/simulation/loggers.ts'
 import { Ring } from '../src/api/ring.ts'
 import { withMark, withOrigin } from '../src/instances/marks.ts'
 import { I, ring } from './rings.ts'

@@ -1,9 +1,9 @@
 // Checks the port of Go's math/rand against recorded output, the definition of its constants, and a naive full
 // generator.
 import { createHash } from 'node:crypto'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { GoRandom, goConstants, reduceSeed, shardSeed } from '../src/lookup/shuffle-shards.ts'
 import { constantsOfGo } from './go-random-table.ts'
 

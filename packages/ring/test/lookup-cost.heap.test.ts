@@ -1,7 +1,7 @@
 // The cost of lookups and changes in a large ring does not follow its size, or the number of tenants.
 import { KvStore } from '@hearsay/kv'
+import { countSteps } from '@hearsay/test-kit/steps.ts'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { countSteps } from '../../../tests/kit/steps.ts'
 import { Ring } from '../src/api/ring.ts'
 import { InstanceDesc } from '../src/instances/instance-desc.ts'
 import { ringDesc } from '../src/instances/merge-and-tombstones.ts'

@@ -1,7 +1,8 @@
 // Tests ring merging with individual cases, then checks the merge laws over random rings.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { encodeInstance, encodeRing, encodeRingMessage } from '../src/instances/encode.ts'
 import { InstanceState } from '../src/instances/instance-desc.ts'
 import {

@@ -1,7 +1,8 @@
 // Checks the key ranges that moved between two random small rings, by comparing the owner of each key around a token.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { InstanceDesc } from '../src/instances/instance-desc.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
 import { movedRanges } from '../src/lookup/key-ranges.ts'

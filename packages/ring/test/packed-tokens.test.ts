@@ -1,8 +1,8 @@
 // Checks the fast token decoder and encoder against the general ones, with valid and corrupt lists.
 import { DecodeError, FieldReader, FieldWriter, RepeatedUint32 } from '@hearsay/encoding'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { SpreadTokenReader } from '../src/instances/decode.ts'
 import { packSpreadTokens } from '../src/instances/encode.ts'
 

@@ -1,9 +1,9 @@
 // Goal: `changes({ of: 'replicas' })` reports exactly the keys whose replicas change.
 // Method: the replicas that lookups find for each key, in random small rings and on real members on virtual time.
 import { inspect } from 'node:util'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import type { Ring } from '../src/api/ring.ts'
 import { fnv1a32, ignoreUnhealthyReplication, operations, rangesInclude } from '../src/index.ts'
 import { InstanceDesc } from '../src/instances/instance-desc.ts'

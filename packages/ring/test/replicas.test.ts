@@ -1,7 +1,8 @@
 // Checks replica lookups against results recorded from dskit, and against a naive implementation for random rings.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { RingError } from '../src/errors.ts'
 import { InstanceDesc, InstanceState, type InstanceStateName } from '../src/instances/instance-desc.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'

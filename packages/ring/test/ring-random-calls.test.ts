@@ -1,8 +1,8 @@
 // Calls a ring's methods in random order, with a store that is slow and sometimes fails.
 import type { ValueType } from '@hearsay/kv/contract'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { Ring } from '../src/api/ring.ts'
 import { InstanceState } from '../src/instances/instance-desc.ts'
 import type { JoinOptions } from '../src/options/ring-options.ts'

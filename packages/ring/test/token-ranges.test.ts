@@ -1,7 +1,8 @@
 // Checks an instance's replica key ranges against a lookup of each key.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import type { RingDesc } from '../src/instances/ring-desc.ts'
 import { rangesInclude } from '../src/lookup/key-ranges.ts'
 import { operations } from '../src/lookup/operations.ts'

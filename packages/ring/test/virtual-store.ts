@@ -1,6 +1,6 @@
 /** A store and a clock for tests. Like the real store, it keeps tombstones but hides them from readers. */
 import type { UnixMs, ValueType } from '@hearsay/kv/contract'
-import { varied } from '../../../tests/kit/simulation/seeds.ts'
+import { varied } from '@hearsay/test-kit/simulation/seeds.ts'
 import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../src/instances/ring-desc.ts'
 import type { RingStore } from '../src/options/ring-options.ts'

@@ -1,7 +1,8 @@
 // Goal: invalid and corrupted messages are rejected with a reason, at a bounded cost.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { MAX_VALUES } from '../src/limits.ts'
 import { decodeMessage } from '../src/messages.ts'
 import { matchesQuery } from '../src/queries.ts'

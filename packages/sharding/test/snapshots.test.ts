@@ -1,8 +1,8 @@
 // Goal: a snapshot restores to an equal value of the same types. Method: round trips, judged by node:assert.
 import { isDeepStrictEqual } from 'node:util'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { decodeSnapshot, encodeSnapshot } from '../src/copies/snapshots.ts'
 
 const moved = <T>(value: T): T => decodeSnapshot(encodeSnapshot(value)) as T

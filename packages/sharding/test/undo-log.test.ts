@@ -1,7 +1,8 @@
 // Goal: an undo log restores any data exactly. Method: random edits of random values.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { encodeSnapshot } from '../src/copies/snapshots.ts'
 import { UndoLog } from '../src/copies/undo-log.ts'
 

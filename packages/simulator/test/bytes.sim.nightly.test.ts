@@ -1,7 +1,7 @@
 import { lan } from '@hearsay/membership'
+import { varied } from '@hearsay/test-kit/simulation/seeds.ts'
 import { Keyring } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
-import { varied } from '../../../tests/kit/simulation/seeds.ts'
 import { Cluster } from '../src/cluster.ts'
 import type { Observer } from '../src/observer.ts'
 import { eventful } from './scenario.ts'

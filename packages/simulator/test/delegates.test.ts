@@ -1,7 +1,7 @@
 // Goal: the delegates of a simulated member are called as by `Memberlist`. Method: delegates that record their calls.
 import { type Delegate, type DelegateHost, lan } from '@hearsay/membership'
+import { varied } from '@hearsay/test-kit/simulation/seeds.ts'
 import { describe, expect, it } from 'vitest'
-import { varied } from '../../../tests/kit/simulation/seeds.ts'
 import { Cluster } from '../src/cluster.ts'
 import type { SimProcess } from '../src/process.ts'
 import { brisk } from './scenario.ts'

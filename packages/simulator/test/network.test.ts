@@ -1,6 +1,6 @@
 import { lan, type Tuning } from '@hearsay/membership'
+import { varied } from '@hearsay/test-kit/simulation/seeds.ts'
 import { describe, expect, it } from 'vitest'
-import { varied } from '../../../tests/kit/simulation/seeds.ts'
 import { Cluster } from '../src/cluster.ts'
 import { fixed } from '../src/links.ts'
 import type { NetworkOptions } from '../src/network.ts'

@@ -1,7 +1,7 @@
 import { faithful, improved, lan, type Policy } from '@hearsay/membership'
 import type { Effect } from '@hearsay/membership/internal'
+import { varied } from '@hearsay/test-kit/simulation/seeds.ts'
 import { describe, expect, it } from 'vitest'
-import { varied } from '../../../tests/kit/simulation/seeds.ts'
 import { Cluster } from '../src/cluster.ts'
 import { fixed } from '../src/links.ts'
 import type { SimNode } from '../src/node.ts'

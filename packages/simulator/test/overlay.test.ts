@@ -4,11 +4,11 @@
  */
 import type { MemberStatus, PeerRecord, PeerTable } from '@hearsay/membership'
 import { hashEndpoint, mixed } from '@hearsay/membership/internal'
+import { runs } from '@hearsay/vitest-config/runs'
 import { formatAddress, type NodeState, type NodeStates } from '@hearsay/wire'
 import { defaultVersions } from '@hearsay/wire/internal'
 import fc from 'fast-check'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { Cards, Chunk, State } from '../src/overlay/storage.ts'
 import { type Base, OverlayTable } from '../src/overlay/table.ts'
 

@@ -1,6 +1,6 @@
 /** One run that exercises every feature, for tests that compare whole runs. */
 import { lan, type Tuning } from '@hearsay/membership'
-import { varied } from '../../../tests/kit/simulation/seeds.ts'
+import { varied } from '@hearsay/test-kit/simulation/seeds.ts'
 import { Cluster } from '../src/cluster.ts'
 import type { ClusterOptions } from '../src/cluster-options.ts'
 

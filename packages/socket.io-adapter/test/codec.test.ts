@@ -1,9 +1,10 @@
 // Goal: values round-trip as in Socket.IO, and corrupted input fails safely. Method: comparison with JSON; truncated
 // and mutated bytes.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { PacketType } from 'socket.io-parser'
 import { expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { BodyWriter, decode, decodePacket, encode, encodePacket } from '../src/codec.ts'
 
 const event = (...data: unknown[]) => encodePacket({ type: PacketType.EVENT, nsp: '/', data })

@@ -1,8 +1,9 @@
 // Goal: a server finds exactly the events that a client missed on another server, or refuses. Method: two servers get
 // the events of several senders in different orders, and the result is compared with a set difference.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { DeliveryOrder, updateOf } from '../src/recovery/delivery-order.ts'
 import { EventLog, type LoggedEvent, MAX_REMEMBERED_SENDERS } from '../src/recovery/event-log.ts'
 import { ExpiringTable } from '../src/recovery/expiring-table.ts'

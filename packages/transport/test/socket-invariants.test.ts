@@ -1,8 +1,9 @@
 // Goal: the two socket transports and the contract kit's guard keep the invariants beside their fields.
 // Method: random histories on loopback.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { Guard } from '../src/contract-kit.ts'
 import { tcpTransport } from '../src/sockets/dskit-tcp.ts'
 import { udpTcpTransport } from '../src/sockets/udp-tcp.ts'

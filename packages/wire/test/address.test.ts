@@ -1,8 +1,8 @@
 import { isIP } from 'node:net'
 import { fromHex, toHex } from '@hearsay/encoding'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { canonicalIp, formatAddress, isAddressText, mappedIp, parseAddress, parseIp } from '../src/address.ts'
 
 describe('an address', () => {

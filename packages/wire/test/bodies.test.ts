@@ -1,8 +1,8 @@
 // Property tests: every message body round-trips, and truncated or corrupt bodies are handled safely.
 import { ByteReader, ByteWriter, DecodeError, toHex } from '@hearsay/encoding'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import {
   ack,
   alive,

@@ -3,9 +3,9 @@
 
 import { encodeText, toHex } from '@hearsay/encoding'
 import { concatBytes } from '@hearsay/encoding/internal'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { compressMessage } from '../src/compression.ts'
 import type { Drop } from '../src/drop.ts'
 import type { Dump, DumpEntry } from '../src/dump/entries.ts'

@@ -2,9 +2,9 @@
 // `PackedStates` and `ReceivedStates` are in `received-states-properties.test.ts`, and `MapProgress` is in
 // `stream-properties.test.ts`.
 import { toHex } from '@hearsay/encoding'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { BodyOpener, BodySealer } from '../src/body-sequence.ts'
 import { DumpBuilder, MAX_DUMP_ENTRIES, MAX_DUMP_PROBLEMS } from '../src/dump/entries.ts'
 import { Keyring, KeyringError, openBody, sealBody } from '../src/encryption.ts'

@@ -1,7 +1,8 @@
 // Property tests of packet decoding with valid, truncated and corrupt input.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import type { DropReason } from '../src/drop.ts'
 import { checkLabel, labelHeader, readLabel } from '../src/label.ts'
 import { MAX_LABEL_BYTES } from '../src/limits.ts'

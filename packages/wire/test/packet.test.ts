@@ -1,7 +1,7 @@
 import { compressLzw, compressSnappy, fromHex, toHex } from '@hearsay/encoding'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import { MAX_COMPOUND_PARTS, MAX_WRAPPER_DEPTH } from '../src/limits.ts'
 import { decodePacket, encodePacket, Part } from '../src/packet.ts'
 import {

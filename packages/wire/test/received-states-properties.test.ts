@@ -1,8 +1,8 @@
 // Tests that the fast path for push/pull entries gives the same results as the schema-based codec.
 import { ByteReader, toHex } from '@hearsay/encoding'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import type { KnownNames, NodeState, NodeStates, PushPull } from '../src/messages.ts'
 import { nodeState } from '../src/messages.ts'
 import { entryAt, entryEnd, maxEntrySize, PackedStates, putEntry, wordsOf } from '../src/push-pull-entries.ts'

@@ -1,9 +1,9 @@
 // Compares the codec with a simple MessagePack reader and writer, for fields in any order, missing, repeated and
 // unknown.
 import { ByteReader, ByteWriter, decodeText, encodeText, toHex } from '@hearsay/encoding'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import {
   ack,
   alive,

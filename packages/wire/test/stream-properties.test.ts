@@ -1,8 +1,8 @@
 // Tests that the result of reading a stream does not depend on how it is split into chunks.
 import { toHex } from '@hearsay/encoding'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import type { DropReason } from '../src/drop.ts'
 import { labelHeader } from '../src/label.ts'
 import type { StreamMessage } from '../src/messages.ts'

@@ -1,7 +1,7 @@
 import { compressLzw, fromHex, toHex } from '@hearsay/encoding'
+import { runs } from '@hearsay/vitest-config/runs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
 import type { DropReason } from '../src/drop.ts'
 import { Keyring } from '../src/encryption.ts'
 import { labelHeader } from '../src/label.ts'

@@ -1,7 +1,7 @@
 /** Benchmarks building and splitting compound packets. */
 import { equalBytes } from '@hearsay/encoding/internal'
 import { encodePacket } from '@hearsay/wire'
-import { splitCompound } from '../../../packages/wire/src/packet.ts'
+import { splitCompound } from '@hearsay/wire/src/packet.ts'
 import { aliveParts } from './inputs.ts'
 import type { Item } from './item.ts'
 

@@ -1,7 +1,7 @@
 /** Benchmarks packet encryption. Before timing, each side decrypts the other's output. */
 import { equalBytes } from '@hearsay/encoding/internal'
-import { Keyring, openBody, sealBody } from '../../../packages/wire/src/encryption.ts'
-import { freshNonce, NONCE_BYTES } from '../../../packages/wire/src/system.ts'
+import { Keyring, openBody, sealBody } from '@hearsay/wire/src/encryption.ts'
+import { freshNonce, NONCE_BYTES } from '@hearsay/wire/src/system.ts'
 import { randomBytes } from './inputs.ts'
 import type { Item } from './item.ts'
 

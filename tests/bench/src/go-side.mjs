@@ -5,8 +5,8 @@ import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { dskitMemberlist } from '../../../scripts/dskit-memberlist.mjs'
-import { go, libraryCopy } from '../../../scripts/go-library.mjs'
+import { dskitMemberlist } from '@hearsay/test-kit/go/dskit-memberlist.mjs'
+import { go, libraryCopy } from '@hearsay/test-kit/go/go-library.mjs'
 import { startChild } from './processes/child.mjs'
 
 const bench = join(import.meta.dirname, '..')

@@ -1,9 +1,10 @@
 /** Deterministic inputs for the compression, encryption and compound benchmarks. */
+
+import { encodeRing } from '@hearsay/ring/src/instances/encode.ts'
+import { InstanceDesc } from '@hearsay/ring/src/instances/instance-desc.ts'
+import { RingDesc } from '@hearsay/ring/src/instances/ring-desc.ts'
 import { type Alive, encodeStreamMessage, type NodeState, Part } from '@hearsay/wire'
 import { defaultVersions } from '@hearsay/wire/internal'
-import { encodeRing } from '../../../packages/ring/src/instances/encode.ts'
-import { InstanceDesc } from '../../../packages/ring/src/instances/instance-desc.ts'
-import { RingDesc } from '../../../packages/ring/src/instances/ring-desc.ts'
 
 const nameOf = (index: number): string => `member-27-bytes-long-${String(index).padStart(6, '0')}`
 const addressOf = (index: number): Uint8Array => Uint8Array.of(10, (index >> 16) & 255, (index >> 8) & 255, index & 255)

@@ -15,7 +15,7 @@ import { instanceItems } from './ring/instances.ts'
 import { partitionItems } from './ring/partitions.ts'
 import { tokenItems } from './ring/tokens.ts'
 
-export { plot } from '../../kit/reports/plot.ts'
+export { plot } from '@hearsay/test-kit/reports/plot.ts'
 export { made, time } from './item.ts'
 export { forgetMembers } from './membership/member.ts'
 export { growthSizes, growths, growthTokens } from './ring/growth.ts'

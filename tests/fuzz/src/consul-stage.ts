@@ -2,10 +2,10 @@
  * Fuzzes the Consul client and a replica with responses that are intact, have damaged bytes, or have fields of the
  * wrong type.
  */
-import { covers, type Snapshot } from '../../../packages/ring-stores/src/backend.ts'
-import { ConsulApi } from '../../../packages/ring-stores/src/consul/api.ts'
-import { RingStoreError } from '../../../packages/ring-stores/src/errors.ts'
-import type { HttpResponse } from '../../../packages/ring-stores/src/system.ts'
+import { covers, type Snapshot } from '@hearsay/ring-stores/src/backend.ts'
+import { ConsulApi } from '@hearsay/ring-stores/src/consul/api.ts'
+import { RingStoreError } from '@hearsay/ring-stores/src/errors.ts'
+import type { HttpResponse } from '@hearsay/ring-stores/src/system.ts'
 import { Damage } from './damage.ts'
 import { type Evidence, Finding } from './finding.ts'
 import { Flatness } from './flatness.ts'

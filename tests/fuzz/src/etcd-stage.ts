@@ -3,12 +3,12 @@
  * size.
  */
 import { FieldWriter } from '@hearsay/encoding'
-import { EtcdError } from '../../../packages/etcd/src/errors.ts'
-import { AttemptFailure } from '../../../packages/etcd/src/failures.ts'
-import { frame, messagesOf } from '../../../packages/etcd/src/framing.ts'
-import * as responses from '../../../packages/etcd/src/responses.ts'
-import type { Entry } from '../../../packages/etcd/src/types.ts'
-import { type WatchContext, watchKeys } from '../../../packages/etcd/src/watch.ts'
+import { EtcdError } from '@hearsay/etcd/src/errors.ts'
+import { AttemptFailure } from '@hearsay/etcd/src/failures.ts'
+import { frame, messagesOf } from '@hearsay/etcd/src/framing.ts'
+import * as responses from '@hearsay/etcd/src/responses.ts'
+import type { Entry } from '@hearsay/etcd/src/types.ts'
+import { type WatchContext, watchKeys } from '@hearsay/etcd/src/watch.ts'
 import { Damage } from './damage.ts'
 import { type Evidence, Finding } from './finding.ts'
 import { Flatness } from './flatness.ts'

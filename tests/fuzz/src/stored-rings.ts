@@ -1,8 +1,8 @@
 /** Helpers for the etcd and Consul stages: random store contents, and a check that a replica survives any response. */
 import { isDeepStrictEqual } from 'node:util'
-import { InstanceDesc, RingDesc, ringDesc } from '../../../packages/ring/src/index.ts'
-import type { Snapshot } from '../../../packages/ring-stores/src/backend.ts'
-import { Replica } from '../../../packages/ring-stores/src/replica.ts'
+import { InstanceDesc, RingDesc, ringDesc } from '@hearsay/ring'
+import type { Snapshot } from '@hearsay/ring-stores/src/backend.ts'
+import { Replica } from '@hearsay/ring-stores/src/replica.ts'
 import type { Damage } from './damage.ts'
 import { type Evidence, Finding } from './finding.ts'
 import type { Random } from './random.ts'

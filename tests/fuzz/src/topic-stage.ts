@@ -1,6 +1,6 @@
 /** Fuzzes topic message frames and subscription updates, intact and damaged, from an independent encoder. */
 import { isDeepStrictEqual } from 'node:util'
-import { decodeUpdate, filterFrame, TopicReader } from '../../../packages/messaging/src/topics/wire.ts'
+import { decodeUpdate, filterFrame, TopicReader } from '@hearsay/messaging/src/topics/wire.ts'
 import { frame } from './connection-source.ts'
 import { Damage } from './damage.ts'
 import { Finding, type FindingKind } from './finding.ts'

@@ -4,7 +4,7 @@
  */
 import { inspect, isDeepStrictEqual } from 'node:util'
 import { equalBytes } from '@hearsay/encoding/internal'
-import { referenceDecode, referenceEncode } from '../../../packages/encoding/src/plain-data/reference.ts'
+import { referenceDecode, referenceEncode } from '@hearsay/encoding/src/plain-data/reference.ts'
 import { Damage } from './damage.ts'
 import { type Evidence, Finding } from './finding.ts'
 import { Flatness } from './flatness.ts'

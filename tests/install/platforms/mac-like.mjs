@@ -14,8 +14,8 @@ import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { findProgram, requirePrograms } from '../../../scripts/debian-packages.mjs'
-import { root } from '../../../scripts/lock.mjs'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
+import { findProgram, requirePrograms } from '@hearsay/test-kit/processes/debian-packages.mjs'
 
 const MAX_DATAGRAM_BYTES = 9216
 const UDP_HEADER_BYTES = 8
@@ -76,7 +76,7 @@ async function runInClone(argv) {
     symlinkSync('private', join(work, 'tmp'))
     // Both steps copy their files. Through hard links, chown would also change the repository and pnpm's store.
     execFileSync('git', ['clone', '--quiet', '--no-hardlinks', root, cwd])
-    execFileSync(process.execPath, ['scripts/run.mjs', 'install'], {
+    execFileSync(process.execPath, ['tooling/bootstrap/run.mjs', 'install'], {
       cwd,
       env: { ...process.env, npm_config_package_import_method: 'copy' },
       stdio: ['ignore', 'inherit', 'inherit'],

@@ -6,8 +6,8 @@ import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
-import { root } from '../../../scripts/lock.mjs'
-import { run } from '../../../scripts/packages/run.mjs'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
+import { run } from '@hearsay/bootstrap/commands.mjs'
 
 /** These need a second loopback address or large datagrams. `npm test` runs them on plain Linux. */
 const NEED_LINUX_NETWORK = [

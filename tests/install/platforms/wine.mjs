@@ -11,8 +11,8 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { run } from '../../../scripts/packages/run.mjs'
-import { check, finish } from '../../kit/reports/check.mjs'
+import { run } from '@hearsay/bootstrap/commands.mjs'
+import { check, finish } from '@hearsay/test-kit/reports/check.mjs'
 import { prepareClone, withDependencyManifests } from './wine/clone.mjs'
 import { WinePrefix } from './wine/prefix.mjs'
 

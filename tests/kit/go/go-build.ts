@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { createHash, randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
-import { dskitMemberlist } from '../../../scripts/dskit-memberlist.mjs'
+import { dskitMemberlist } from './dskit-memberlist.mjs'
 
 const interop = join(import.meta.dirname, '../../programs/interop')
 

@@ -1,7 +1,7 @@
 /** System requirements of the chaos suite: root, `ip` and `nft`. */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import { requirePrograms } from '../../../scripts/debian-packages.mjs'
+import { requirePrograms } from '../processes/debian-packages.mjs'
 
 const execute = promisify(execFile)
 

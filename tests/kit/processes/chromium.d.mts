@@ -1,4 +1,4 @@
-import type { Browser } from '../../../packages/admin/node_modules/playwright-core/index.js'
+import type { Browser } from 'playwright-core'
 
 export function chromiumPath(): string
 export function openBrowser(): Promise<Browser>

@@ -2,7 +2,7 @@
 // HEARSAY_CHROMIUM selects another executable.
 
 import { createRequire } from 'node:module'
-import { findProgram, requirePrograms } from '../../../scripts/debian-packages.mjs'
+import { findProgram, requirePrograms } from './debian-packages.mjs'
 
 /** Chromium without a user interface, which needs half the CPU time. */
 const HEADLESS_SHELL = 'chromium-headless-shell'
@@ -19,8 +19,7 @@ export function chromiumPath() {
 
 /** Launches a headless browser, which the caller must close. */
 export function openBrowser() {
-  // Playwright is a development dependency of the admin package.
-  const { chromium } = createRequire(new URL('../../../packages/admin/', import.meta.url))('playwright-core')
+  const { chromium } = createRequire(import.meta.url)('playwright-core')
   // Without a GPU, rendering is faster when it is not delegated to another process.
   const args = ['--no-sandbox', '--disable-gpu', '--disable-dev-shm-usage']
   return chromium.launch({ executablePath: chromiumPath(), args })

@@ -1,7 +1,7 @@
 /** Access to the HTTP API of daemons and handlers in tests. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { savedTokens } from '../../../packages/admin/src/token/generated-token.ts'
+import { savedTokens } from '@hearsay/admin/src/token/generated-token.ts'
 
 /** A token file for `--token-file`. */
 export const TOKEN_FILE: string = join(import.meta.dirname, 'api-token.txt')

@@ -7,7 +7,7 @@ import { getPriority, setPriority, tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { requirePrograms } from '../../../scripts/debian-packages.mjs'
+import { requirePrograms } from './debian-packages.mjs'
 
 export const HOST = '127.0.0.1'
 const START_MS = 120_000

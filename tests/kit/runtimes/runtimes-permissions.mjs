@@ -5,9 +5,9 @@ import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
-import { freePort } from '../../../scripts/free-port.mjs'
-import { root } from '../../../scripts/lock.mjs'
-import { run } from '../../../scripts/packages/run.mjs'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
+import { run } from '@hearsay/bootstrap/commands.mjs'
+import { freePort } from '../processes/free-port.mjs'
 import { HEARSAY, HEARSAYD } from './runtimes-process.mjs'
 
 /** Above the largest process id of Linux. */

@@ -6,8 +6,8 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { connect, createServer } from 'node:tls'
 import { pathToFileURL } from 'node:url'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
 import { buildSync } from 'esbuild'
-import { root } from '../../../scripts/lock.mjs'
 
 const DAY_MS = 86_400_000
 

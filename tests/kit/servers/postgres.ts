@@ -4,7 +4,7 @@ import { chownSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import pg from 'pg'
-import { freePort } from '../../../scripts/free-port.mjs'
+import { freePort } from '../processes/free-port.mjs'
 import { HOST, programOf, ServerProcess, temporaryFolder } from '../processes/programs.ts'
 import { clockIn } from './clock.ts'
 

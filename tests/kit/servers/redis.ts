@@ -1,6 +1,6 @@
 /** A Redis of its own for each test file, without persistence unless told otherwise. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { freePort } from '../../../scripts/free-port.mjs'
+import { freePort } from '../processes/free-port.mjs'
 import { HOST, programOf, ServerProcess, temporaryFolder } from '../processes/programs.ts'
 
 export const redisServer = programOf('redis-server', { debian: ['redis-server'] })

@@ -1,8 +1,8 @@
 /** Members that are composed from the individual packages, on virtual time. */
-import { KvStore, replicate } from '../../../packages/kv/src/index.ts'
-import { Memberlist, type MemberlistInit } from '../../../packages/membership/src/index.ts'
-import { Messaging } from '../../../packages/messaging/src/index.ts'
-import { MemberRings } from '../../../packages/ring/src/index.ts'
+import { KvStore, replicate } from '@hearsay/kv'
+import { Memberlist, type MemberlistInit } from '@hearsay/membership'
+import { Messaging } from '@hearsay/messaging'
+import { MemberRings } from '@hearsay/ring'
 import { codeLogger } from './loggers.ts'
 import type { Simulation } from './simulation.ts'
 

@@ -3,8 +3,8 @@
 
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { root } from '../../../scripts/lock.mjs'
-import { chromiumPath } from '../../kit/processes/chromium.mjs'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
+import { chromiumPath } from '@hearsay/test-kit/processes/chromium.mjs'
 
 const HEARSAY_CHROMIUM = chromiumPath()
 const vitest = join(root, 'node_modules/vitest/vitest.mjs')

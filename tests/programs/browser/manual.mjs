@@ -8,14 +8,15 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { join, sep } from 'node:path'
-import { root } from '../../../scripts/lock.mjs'
-import { openBrowser } from '../../kit/processes/chromium.mjs'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
+import { openBrowser } from '@hearsay/test-kit/processes/chromium.mjs'
 
 /** Requests to this origin are answered from the folder, without a server. */
 const ORIGIN = 'http://manual.localhost'
 
 const [existing] = process.argv.slice(2)
-if (!existing) execFileSync(process.execPath, [join(root, 'scripts', 'site.mjs'), '--layout'], { stdio: 'inherit' })
+if (!existing)
+  execFileSync(process.execPath, [join(root, 'tooling/generate/site.mjs'), '--layout'], { stdio: 'inherit' })
 const folder = existing ?? join(root, 'docs', 'website', '.vitepress', 'dist')
 // TypeDoc lays out the API reference.
 const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
+import { shared } from '@hearsay/vitest-config'
 import { defineConfig } from 'vitest/config'
-import { root } from '../../../scripts/lock.mjs'
-import { shared } from '../../../vitest.shared.ts'
 
 export default defineConfig({
   ...shared,

@@ -1,6 +1,6 @@
+import { requireHistory } from '@hearsay/release/releases.mjs'
+import { nativeSources, shared, usual } from '@hearsay/vitest-config'
 import { defineConfig } from 'vitest/config'
-import { requireHistory } from '../../../scripts/releases.mjs'
-import { nativeSources, shared, usual } from '../../../vitest.shared.ts'
 
 requireHistory()
 

@@ -7,10 +7,10 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { requirePrograms } from '../../../scripts/debian-packages.mjs'
-import { root } from '../../../scripts/lock.mjs'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
+import { requirePrograms } from '@hearsay/test-kit/processes/debian-packages.mjs'
 
-const run = join(root, 'scripts', 'run.mjs')
+const run = join(root, 'tooling/bootstrap/run.mjs')
 const folder = mkdtempSync(join(tmpdir(), 'hearsay-completion-'))
 const env = { ...process.env, HOME: folder, ZDOTDIR: folder, XDG_CONFIG_HOME: folder, TERM: 'xterm' }
 let passed = 0

@@ -5,7 +5,7 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
-import { root } from '../../../scripts/lock.mjs'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
 
 const bundle = join(root, 'apps', 'demo', 'bundle')
 const PATIENCE_MS = 120_000

@@ -1,9 +1,10 @@
 // Goal: a backup of each earlier commit restores whole, and a current one restores after a rollback. Method: their real
 // nodes and HTTP APIs, on a network in memory.
+
+import * as todaysAdmin from '@hearsay/admin'
+import * as todaysNode from '@hearsay/node'
+import { importReleased, RELEASE, writersSince } from '@hearsay/test-kit/releases.ts'
 import { expect, it, onTestFinished } from 'vitest'
-import * as todaysNode from '../../../apps/node/src/index.ts'
-import * as todaysAdmin from '../../../packages/admin/src/index.ts'
-import { importReleased, RELEASE, writersSince } from '../../kit/releases.ts'
 import type { Version } from '../mixed-cluster.ts'
 
 const HOUR_MS = 3_600_000

@@ -4,13 +4,13 @@
 import { cp, mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { KvStore, register, replicate } from '@hearsay/kv'
+import { Memberlist } from '@hearsay/membership'
+import * as today from '@hearsay/node'
+import { DataDir } from '@hearsay/persistence'
+import { DATA_WRITERS, importReleased, RELEASE, writersSince } from '@hearsay/test-kit/releases.ts'
+import { Keyring } from '@hearsay/wire'
 import { expect, it, onTestFinished } from 'vitest'
-import * as today from '../../../apps/node/src/index.ts'
-import { KvStore, register, replicate } from '../../../packages/kv/src/index.ts'
-import { Memberlist } from '../../../packages/membership/src/index.ts'
-import { DataDir } from '../../../packages/persistence/src/index.ts'
-import { Keyring } from '../../../packages/wire/src/index.ts'
-import { DATA_WRITERS, importReleased, RELEASE, writersSince } from '../../kit/releases.ts'
 
 type Version = Pick<typeof today, 'createNode' | 'register'>
 

@@ -1,12 +1,12 @@
 // Goal: the deletions in the snapshots of each earlier commit still count, and the release reads the current log.
 // Method: their real code, with full states, gossip and snapshots passed by hand on virtual time.
 
+import { KvStore, type KvStoreOptions, register } from '@hearsay/kv'
+import { growOnlySet } from '@hearsay/kv/test/grow-only-set.ts'
+import { World } from '@hearsay/simulator'
+import { DATA_WRITERS, importReleased, RELEASE, type Release, writersSince } from '@hearsay/test-kit/releases.ts'
+import { advance } from '@hearsay/test-kit/simulation/time.ts'
 import { describe, expect, it } from 'vitest'
-import { KvStore, type KvStoreOptions, register } from '../../../packages/kv/src/index.ts'
-import { growOnlySet } from '../../../packages/kv/test/grow-only-set.ts'
-import { World } from '../../../packages/simulator/src/index.ts'
-import { DATA_WRITERS, importReleased, RELEASE, type Release, writersSince } from '../../kit/releases.ts'
-import { advance } from '../../kit/simulation/time.ts'
 
 const ABSENCE_MS = 11 * 60_000
 const source = { from: '10.0.0.1:7946', channel: 'stream' } as const

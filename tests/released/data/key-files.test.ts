@@ -4,10 +4,10 @@ import { writeFileSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import * as todaysConfig from '@hearsay/config/internal'
+import * as todaysNode from '@hearsay/node'
+import { importReleased, RELEASE, writersSince } from '@hearsay/test-kit/releases.ts'
 import { expect, it, onTestFinished } from 'vitest'
-import * as todaysNode from '../../../apps/node/src/index.ts'
-import * as todaysConfig from '../../../packages/config/src/internal.ts'
-import { importReleased, RELEASE, writersSince } from '../../kit/releases.ts'
 import type { Version } from '../mixed-cluster.ts'
 
 const configOf = async (version: Version) =>

@@ -1,16 +1,16 @@
 // Goal: the snapshot features since 9c2d927 open without loss. Method: released nodes write them on a simulated disk.
 // Each test first finds its feature in the file, by the format that docs/reference/protocol.md specifies.
 import { crc32 } from 'node:zlib'
+import { KvStore } from '@hearsay/kv'
+import { growOnlySet } from '@hearsay/kv/test/grow-only-set.ts'
+import { Memberlist, mimir } from '@hearsay/membership'
+import * as today from '@hearsay/node'
+import { MemoryDisk } from '@hearsay/persistence/test/memory-disk.ts'
+import { Ring, ringDesc } from '@hearsay/ring'
+import { importReleased, RELEASE } from '@hearsay/test-kit/releases.ts'
+import { warningLogger } from '@hearsay/test-kit/simulation/loggers.ts'
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { describe, expect, it } from 'vitest'
-import * as today from '../../../apps/node/src/index.ts'
-import { KvStore } from '../../../packages/kv/src/index.ts'
-import { growOnlySet } from '../../../packages/kv/test/grow-only-set.ts'
-import { Memberlist, mimir } from '../../../packages/membership/src/index.ts'
-import { MemoryDisk } from '../../../packages/persistence/test/memory-disk.ts'
-import { Ring, ringDesc } from '../../../packages/ring/src/index.ts'
-import { nightlyOnly } from '../../../vitest.runs.ts'
-import { importReleased, RELEASE } from '../../kit/releases.ts'
-import { warningLogger } from '../../kit/simulation/loggers.ts'
 import { MixedCluster } from '../mixed-cluster.ts'
 
 const WRITERS = await Promise.all(

@@ -1,8 +1,9 @@
 // Goal: the counters, sets and maps that each earlier commit has stored open whole, and stores of the release and of
 // today agree on them. Method: each commit's own store, built from git history.
+
+import * as today from '@hearsay/kv'
+import { DATA_WRITERS, importReleased, RELEASE } from '@hearsay/test-kit/releases.ts'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import * as today from '../../../packages/kv/src/index.ts'
-import { DATA_WRITERS, importReleased, RELEASE } from '../../kit/releases.ts'
 import { MixedCluster } from '../mixed-cluster.ts'
 
 type Kv = typeof today

@@ -2,8 +2,8 @@
 // that are pending, and those that were added since the release and are in a changelog by now.
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { COMMITS, checkoutRoot, git, RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it } from 'vitest'
-import { COMMITS, checkoutRoot, git, RELEASE } from '../../kit/releases.ts'
 import { BREAKS } from '../breaks.ts'
 
 const folder = join(checkoutRoot(), '.changeset')

@@ -2,9 +2,9 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: configuration files write variables this way
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import * as today from '@hearsay/config'
+import { checkoutRoot, importReleased, RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it } from 'vitest'
-import * as today from '../../../packages/config/src/index.ts'
-import { checkoutRoot, importReleased, RELEASE } from '../../kit/releases.ts'
 
 const released = await importReleased<typeof today>(RELEASE, 'config')
 const SERVER_FILES = join(checkoutRoot(), 'apps/daemon/test/configurations')

@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { COMMITS, checkoutRoot, git, RELEASE } from '../../kit/releases.ts'
+import { COMMITS, checkoutRoot, git, RELEASE } from '@hearsay/test-kit/releases.ts'
 import { BREAKS } from '../breaks.ts'
 
 export const FOLDER = join(import.meta.dirname, '../.build')

@@ -1,7 +1,7 @@
 /** The code samples in the manual of the release. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { COMMITS, git, RELEASE } from '../../kit/releases.ts'
+import { COMMITS, git, RELEASE } from '@hearsay/test-kit/releases.ts'
 import { FOLDER } from './extract.ts'
 
 export interface Sample {

@@ -1,8 +1,8 @@
 // Goal: a hand-written `load` and `save` lose and double no call in a fault, while a host of the release runs
 // beside current ones. Method: their real code on virtual time, and a ledger of the acknowledged calls.
 
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { expect, it } from 'vitest'
-import { nightlyOnly } from '../../../vitest.runs.ts'
 import { FAULTS, type FaultName, HOST_FAULTS } from './callbacks/faults.ts'
 import { PROGRAMS, type ProgramName } from './callbacks/programs.ts'
 import { OCCASIONS, type Occasion, trial } from './callbacks/trial.ts'

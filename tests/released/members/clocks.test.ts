@@ -1,9 +1,10 @@
 // Goal: released members take part in comparing clocks, or are unaffected. Method: their real code, on an in-memory
 // network.
+
+import { nodeSystem } from '@hearsay/membership'
+import { createNode, type HearsayNode, memoryNetwork, register } from '@hearsay/node'
+import { importReleased, RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it, onTestFinished } from 'vitest'
-import { createNode, type HearsayNode, memoryNetwork, register } from '../../../apps/node/src/index.ts'
-import { nodeSystem } from '../../../packages/membership/src/index.ts'
-import { importReleased, RELEASE } from '../../kit/releases.ts'
 
 const patience = { timeout: 60_000 }
 

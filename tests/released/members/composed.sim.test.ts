@@ -1,12 +1,13 @@
 // Goal: today's composed members share a cluster with the release's nodes and composed members, without a false warning
 // or gap. Method: their real code, on virtual time.
+
+import * as kv from '@hearsay/kv'
+import type * as membership from '@hearsay/membership'
+import type * as messagingPackage from '@hearsay/messaging'
+import { importReleased, RELEASE } from '@hearsay/test-kit/releases.ts'
+import { startComposed } from '@hearsay/test-kit/simulation/composed.ts'
+import { codeLogger } from '@hearsay/test-kit/simulation/loggers.ts'
 import { expect, it } from 'vitest'
-import * as kv from '../../../packages/kv/src/index.ts'
-import type * as membership from '../../../packages/membership/src/index.ts'
-import type * as messagingPackage from '../../../packages/messaging/src/index.ts'
-import { importReleased, RELEASE } from '../../kit/releases.ts'
-import { startComposed } from '../../kit/simulation/composed.ts'
-import { codeLogger } from '../../kit/simulation/loggers.ts'
 import { MixedCluster } from '../mixed-cluster.ts'
 
 async function startReleased(cluster: MixedCluster, seed: string) {

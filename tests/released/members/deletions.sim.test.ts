@@ -1,7 +1,7 @@
 // Goal: released members converge with today's on deletions, and on a key that was created with two types.
 
+import { RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it } from 'vitest'
-import { RELEASE } from '../../kit/releases.ts'
 import { MixedCluster } from '../mixed-cluster.ts'
 
 async function started() {

@@ -1,9 +1,9 @@
 // Goal: notices of departures and the wait for presence work beside released members. Method: their real code, on a
 // network in memory.
 
+import type { HearsayNode } from '@hearsay/node'
+import { RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it } from 'vitest'
-import type { HearsayNode } from '../../../apps/node/src/index.ts'
-import { RELEASE } from '../../kit/releases.ts'
 import { MixedCluster } from '../mixed-cluster.ts'
 
 it.each([

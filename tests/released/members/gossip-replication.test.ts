@@ -1,8 +1,9 @@
 // Goal: members with `replication: 'gossip'` share a store with every release. Method: the releases' real code, on a
 // network in memory. Push/pull is off, so that it cannot hide a lost change.
+
+import * as today from '@hearsay/node'
+import { importReleased, RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it, onTestFinished } from 'vitest'
-import * as today from '../../../apps/node/src/index.ts'
-import { importReleased, RELEASE } from '../../kit/releases.ts'
 
 it.each([RELEASE])('changes spread both ways between gossip members and members of %s', async (release) => {
   const released = await importReleased<typeof today>(release, 'node')

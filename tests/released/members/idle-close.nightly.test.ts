@@ -1,10 +1,11 @@
 // Goal: a call that crosses the close of an idle connection is delivered once, also to and from released members.
 // Method: whole nodes with default options on virtual time. Each close triggers one call of a sweep.
+
+import type { HearsayNode } from '@hearsay/node'
+import { RELEASE } from '@hearsay/test-kit/releases.ts'
+import { upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import type { Transport, TransportStream } from '@hearsay/transport'
 import { expect, it } from 'vitest'
-import type { HearsayNode } from '../../../apps/node/src/index.ts'
-import type { Transport, TransportStream } from '../../../packages/transport/src/index.ts'
-import { RELEASE } from '../../kit/releases.ts'
-import { upTo } from '../../kit/simulation/cluster.ts'
 import { MixedCluster, type Version } from '../mixed-cluster.ts'
 
 /** docs/reference/protocol.md, "Closing": a node keeps this many connections, and closes later ones after a minute. */

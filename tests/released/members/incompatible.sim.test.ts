@@ -1,9 +1,10 @@
 // Goal: a member that is too old to connect is refused with one message, and keeps its sharded keys until it has gone.
 // Method: the real code of ac46a89, whose hello lacks a required flag, on virtual time.
+
+import { register } from '@hearsay/node'
+import * as today from '@hearsay/sharding'
+import { importReleased } from '@hearsay/test-kit/releases.ts'
 import { expect, it } from 'vitest'
-import { register } from '../../../apps/node/src/index.ts'
-import * as today from '../../../packages/sharding/src/index.ts'
-import { importReleased } from '../../kit/releases.ts'
 import { MixedCluster, type Version } from '../mixed-cluster.ts'
 
 const TOO_OLD = 'ac46a89'

@@ -1,8 +1,9 @@
 // Goal: a state that is compressed in steps, or with snappy, reaches a released member, and the reverse. Method: the
 // release's real code, on a network in memory.
+
+import * as today from '@hearsay/node'
+import { importReleased, RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it, onTestFinished } from 'vitest'
-import * as today from '../../../apps/node/src/index.ts'
-import { importReleased, RELEASE } from '../../kit/releases.ts'
 
 const KEYS = 30
 const textOf = (key: number): string => Array.from({ length: 5000 }, (_, id) => `user ${id % 50} of ${key}`).join()

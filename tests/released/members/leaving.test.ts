@@ -1,8 +1,8 @@
 // Goal: released members understand a leaving one. Method: their real code, on a network in memory.
 
+import { createNode, memoryNetwork, register } from '@hearsay/node'
+import { importReleased, RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it, onTestFinished } from 'vitest'
-import { createNode, memoryNetwork, register } from '../../../apps/node/src/index.ts'
-import { importReleased, RELEASE } from '../../kit/releases.ts'
 
 const patience = { timeout: 60_000 }
 

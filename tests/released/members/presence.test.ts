@@ -1,9 +1,9 @@
 // Goal: members of the released commits share a cluster with members that use presence. Method: their real code, on a
 // network in memory.
 
+import { createNode, type HearsayNode, memoryNetwork } from '@hearsay/node'
+import { importReleased, RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it, onTestFinished } from 'vitest'
-import { createNode, type HearsayNode, memoryNetwork } from '../../../apps/node/src/index.ts'
-import { importReleased, RELEASE } from '../../kit/releases.ts'
 
 const patience = { timeout: 60_000 }
 const keys = (node: HearsayNode) => () => Array.from(node.presence('room').list().keys()).sort()

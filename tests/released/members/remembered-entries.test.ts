@@ -1,11 +1,12 @@
 // Goal: a released member remembers the entries in the reply to its join. Method: its real code, on a network in
 // memory.
+
+import { KvStore } from '@hearsay/kv'
+import { Memberlist, mimir } from '@hearsay/membership'
+import * as today from '@hearsay/node'
+import { Ring, ringDesc } from '@hearsay/ring'
+import { importReleased, RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it, onTestFinished } from 'vitest'
-import * as today from '../../../apps/node/src/index.ts'
-import { KvStore } from '../../../packages/kv/src/index.ts'
-import { Memberlist, mimir } from '../../../packages/membership/src/index.ts'
-import { Ring, ringDesc } from '../../../packages/ring/src/index.ts'
-import { importReleased, RELEASE } from '../../kit/releases.ts'
 
 const KEY = 'collectors/ring'
 

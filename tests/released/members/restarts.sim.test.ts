@@ -1,8 +1,8 @@
 // Goal: current members tell the restart of a released member from its return, and so keep a recreated custom key.
 
+import { growOnlySet } from '@hearsay/kv/test/grow-only-set.ts'
+import { RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it } from 'vitest'
-import { growOnlySet } from '../../../packages/kv/test/grow-only-set.ts'
-import { RELEASE } from '../../kit/releases.ts'
 import { MixedCluster } from '../mixed-cluster.ts'
 
 const MINUTE_MS = 60_000

@@ -1,9 +1,9 @@
 // Goal: a ring's requests work in both directions between today's members and released ones. Method: their real code,
 // on a network in memory.
 
+import { createNode, defineRequest, defineRing, memoryNetwork, type RingOptions } from '@hearsay/node'
+import { importReleased, RELEASE } from '@hearsay/test-kit/releases.ts'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { createNode, defineRequest, defineRing, memoryNetwork, type RingOptions } from '../../../apps/node/src/index.ts'
-import { importReleased, RELEASE } from '../../kit/releases.ts'
 import { MixedCluster, type Version } from '../mixed-cluster.ts'
 
 it.each([RELEASE])(

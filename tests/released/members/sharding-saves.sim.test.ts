@@ -1,8 +1,9 @@
 // Goal: replacing the hosts of a release one at a time loses no call.
 // Method: its real code on virtual time, under steady calls, and a ledger that is compared with the rows at the end.
+
+import * as today from '@hearsay/sharding'
+import { importReleased, RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it } from 'vitest'
-import * as today from '../../../packages/sharding/src/index.ts'
-import { importReleased, RELEASE } from '../../kit/releases.ts'
 import { MixedCluster, type Version } from '../mixed-cluster.ts'
 import { Database } from './callbacks/database.ts'
 

@@ -1,8 +1,9 @@
 // Goal: an upgrade from a release, and a rollback to it, move sharded state without losing, repeating or reordering a
 // call. Method: its real code on virtual time, and a ledger of the acknowledged calls.
+
+import * as today from '@hearsay/sharding'
+import { importReleased, RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it } from 'vitest'
-import * as today from '../../../packages/sharding/src/index.ts'
-import { importReleased, RELEASE } from '../../kit/releases.ts'
 import { MixedCluster, type Version } from '../mixed-cluster.ts'
 
 const KEYS = Array.from({ length: 12 }, (_, at) => `room-${at}`)

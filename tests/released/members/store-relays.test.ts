@@ -1,10 +1,11 @@
 // Goal: a change reaches every member of a cluster that needs relays, while a rolling upgrade mixes today's stores with
 // those of a release. Method: the releases' real code, connected in memory. Gossip is not delivered, and the time is
 // too short for anti-entropy.
+
+import * as today from '@hearsay/kv'
+import { PeerNetwork } from '@hearsay/kv/test/peer-network.ts'
+import { importReleased, RELEASE } from '@hearsay/test-kit/releases.ts'
 import { describe, expect, it } from 'vitest'
-import * as today from '../../../packages/kv/src/index.ts'
-import { PeerNetwork } from '../../../packages/kv/test/peer-network.ts'
-import { importReleased, RELEASE } from '../../kit/releases.ts'
 
 /** More members than one member has peers. */
 const MEMBERS = 40

@@ -1,9 +1,10 @@
 // Goal: beside released members, a job reports success exactly if its write has reached them. Method: their real code,
 // on virtual time.
+
+import { register } from '@hearsay/node'
+import { RELEASE } from '@hearsay/test-kit/releases.ts'
+import { losesWrites } from '@hearsay/test-kit/simulation/leaving.ts'
 import { expect, it } from 'vitest'
-import { register } from '../../../apps/node/src/index.ts'
-import { RELEASE } from '../../kit/releases.ts'
-import { losesWrites } from '../../kit/simulation/leaving.ts'
 import { MixedCluster } from '../mixed-cluster.ts'
 
 it.each([false, true])('a job that is cut off from a released member (%s) knows its outcome', async (isCutOff) => {

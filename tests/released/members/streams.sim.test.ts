@@ -1,8 +1,9 @@
 // Goal: a member of the release refuses a stream with a clear error, and goes on as before.
 // Method: a node of each version on virtual time.
+
+import { defineStream } from '@hearsay/node'
+import { RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it } from 'vitest'
-import { defineStream } from '../../../apps/node/src/index.ts'
-import { RELEASE } from '../../kit/releases.ts'
 import { MixedCluster } from '../mixed-cluster.ts'
 
 it('a member of the release refuses a stream, logs nothing, and still answers requests', async () => {

@@ -1,9 +1,9 @@
 // Goal: a slow topic listener loses nothing in a cluster with members of a release. Method: their real code, on virtual
 // time.
 
+import type { HearsayNode } from '@hearsay/node'
+import { RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it } from 'vitest'
-import type { HearsayNode } from '../../../apps/node/src/index.ts'
-import { RELEASE } from '../../kit/releases.ts'
 import { MixedCluster } from '../mixed-cluster.ts'
 
 async function mixedCluster() {

@@ -1,9 +1,9 @@
 // Goal: members of the released commits share a cluster with members that use topics. Method: their real code, on a
 // network in memory.
 
+import { createNode, memoryNetwork } from '@hearsay/node'
+import { importReleased, RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it, onTestFinished } from 'vitest'
-import { createNode, memoryNetwork } from '../../../apps/node/src/index.ts'
-import { importReleased, RELEASE } from '../../kit/releases.ts'
 
 it.each([RELEASE])(
   "a member of %s and a current member receive each other's publications in order",

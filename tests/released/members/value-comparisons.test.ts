@@ -1,7 +1,8 @@
 // Goal: a released member confirms a large value without waiting for a timeout. Method: its real code, on virtual time.
+
+import { lastWriterMap } from '@hearsay/node'
+import { RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it } from 'vitest'
-import { lastWriterMap } from '../../../apps/node/src/index.ts'
-import { RELEASE } from '../../kit/releases.ts'
 import { MixedCluster } from '../mixed-cluster.ts'
 
 it('a released member confirms a large map within a few round trips', async () => {

@@ -1,9 +1,10 @@
 // Goal: calls between current and released members follow their senders' writes. Method: their real code, on virtual
 // time.
+
+import { register } from '@hearsay/node'
+import { importReleased, RELEASE } from '@hearsay/test-kit/releases.ts'
+import { CALLS, OrderProbes, WRITES } from '@hearsay/test-kit/simulation/write-order.ts'
 import { expect, it } from 'vitest'
-import { register } from '../../../apps/node/src/index.ts'
-import { importReleased, RELEASE } from '../../kit/releases.ts'
-import { CALLS, OrderProbes, WRITES } from '../../kit/simulation/write-order.ts'
 import { MixedCluster } from '../mixed-cluster.ts'
 
 async function start() {

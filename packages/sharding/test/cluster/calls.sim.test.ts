@@ -1,9 +1,9 @@
 // Goal: unawaited calls run once and in order, and keys can be listed, unloaded and discarded. Method: whole nodes on
 // virtual time.
 
+import { upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { codeOf, type Room, scene } from '@hearsay/test-kit/simulation/sharding-scene.ts'
 import { expect, it } from 'vitest'
-import { upTo } from '../../../../tests/kit/simulation/cluster.ts'
-import { codeOf, type Room, scene } from '../../../../tests/kit/simulation/sharding-scene.ts'
 import { methodContext, shardedState } from '../../src/index.ts'
 
 it.each([

@@ -1,7 +1,8 @@
 // Goal: the changes that a host without `save` hands over are saved before the key is served. Method: whole nodes on
 // virtual time.
+
+import { codeOf, fail, type Room, scene } from '@hearsay/test-kit/simulation/sharding-scene.ts'
 import { expect, it } from 'vitest'
-import { codeOf, fail, type Room, scene } from '../../../../tests/kit/simulation/sharding-scene.ts'
 
 const NEW_KEY = { ops: [], version: 0 }
 

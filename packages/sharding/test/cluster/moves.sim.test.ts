@@ -1,8 +1,8 @@
 // Goal: a state without `save` survives everything but a crash. Method: whole nodes on virtual time.
 
+import { Cluster, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { codeOf, type Room, scene } from '@hearsay/test-kit/simulation/sharding-scene.ts'
 import { expect, it } from 'vitest'
-import { Cluster, upTo } from '../../../../tests/kit/simulation/cluster.ts'
-import { codeOf, type Room, scene } from '../../../../tests/kit/simulation/sharding-scene.ts'
 import { shardedState } from '../../src/index.ts'
 
 const KEYS = upTo(30).map(String)

@@ -1,6 +1,7 @@
 // Goal: with `reads`, only the listed methods of a state with `save` are answered from a copy that may be stale.
+
+import { codeOf, type Room, scene } from '@hearsay/test-kit/simulation/sharding-scene.ts'
 import { expect, it } from 'vitest'
-import { codeOf, type Room, scene } from '../../../../tests/kit/simulation/sharding-scene.ts'
 
 const methods = {
   /** Changes nothing if the room is already empty. */

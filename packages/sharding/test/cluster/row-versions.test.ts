@@ -1,8 +1,8 @@
 // Goal: a callback that overwrites `_version` or `_etag` does not stop the saves of the ready-made storage.
 // Method: virtual time, with a stand-in for the pool. `tests/programs/databases` has the test on real PostgreSQL.
 
+import { codeOf, never, type Room, scene } from '@hearsay/test-kit/simulation/sharding-scene.ts'
 import { describe, expect, it } from 'vitest'
-import { codeOf, never, type Room, scene } from '../../../../tests/kit/simulation/sharding-scene.ts'
 import { postgresStorage } from '../../src/index.ts'
 
 function memoryStorage() {

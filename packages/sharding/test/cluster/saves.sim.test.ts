@@ -1,7 +1,8 @@
 // Goal: with `save`, a call resolves once its change is in the row. Method: whole nodes on virtual time.
+
+import { upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { codeOf, fail, never, type Room, scene } from '@hearsay/test-kit/simulation/sharding-scene.ts'
 import { describe, expect, it } from 'vitest'
-import { upTo } from '../../../../tests/kit/simulation/cluster.ts'
-import { codeOf, fail, never, type Room, scene } from '../../../../tests/kit/simulation/sharding-scene.ts'
 
 const KEYS = upTo(12).map(String)
 

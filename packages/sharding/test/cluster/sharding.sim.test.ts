@@ -1,10 +1,10 @@
 // Goal: the bounds of a sharded state, and what it does when the application's callbacks fail. Method: whole nodes on
 // virtual time.
 import { AsyncLocalStorage } from 'node:async_hooks'
+import { upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { codeOf, fail, never, type Room, scene } from '@hearsay/test-kit/simulation/sharding-scene.ts'
 import { describe, expect, it } from 'vitest'
 import * as Y from 'yjs'
-import { upTo } from '../../../../tests/kit/simulation/cluster.ts'
-import { codeOf, fail, never, type Room, scene } from '../../../../tests/kit/simulation/sharding-scene.ts'
 
 describe('a sharded method', () => {
   it('that throws rejects its call with the cause, and the key stays usable', async () => {

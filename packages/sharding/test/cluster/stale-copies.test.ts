@@ -1,7 +1,8 @@
 // Goal: no write is acknowledged from a copy that the row has outdated. Method: whole nodes on virtual time.
+
+import { upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { codeOf, type Room, scene } from '@hearsay/test-kit/simulation/sharding-scene.ts'
 import { describe, expect, it } from 'vitest'
-import { upTo } from '../../../../tests/kit/simulation/cluster.ts'
-import { codeOf, type Room, scene } from '../../../../tests/kit/simulation/sharding-scene.ts'
 import { methodContext } from '../../src/index.ts'
 
 it('a copy is not handed over as current after a cut-off host has saved its key and restarted', async () => {

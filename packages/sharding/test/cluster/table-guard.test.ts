@@ -1,8 +1,9 @@
 // Goal: no host serves from a table before the other hosts have confirmed it, and no correct host is held up.
 // Method: virtual time, with a stand-in for the pool. `tests/programs/databases` has the tests on real databases.
+
+import { upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { codeOf, fail, never, type Room, scene } from '@hearsay/test-kit/simulation/sharding-scene.ts'
 import { describe, expect, it } from 'vitest'
-import { upTo } from '../../../../tests/kit/simulation/cluster.ts'
-import { codeOf, fail, never, type Room, scene } from '../../../../tests/kit/simulation/sharding-scene.ts'
 import { postgresStorage } from '../../src/index.ts'
 
 type Host = Awaited<ReturnType<ReturnType<typeof scene>['start']>>

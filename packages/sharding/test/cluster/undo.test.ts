@@ -1,7 +1,8 @@
 // Goal: a method that fails changes nothing. Method: whole nodes on virtual time.
+
+import { upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { codeOf, fail, never, type Room, scene } from '@hearsay/test-kit/simulation/sharding-scene.ts'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { upTo } from '../../../../tests/kit/simulation/cluster.ts'
-import { codeOf, fail, never, type Room, scene } from '../../../../tests/kit/simulation/sharding-scene.ts'
 
 class Model {
   #ops: unknown[] = []

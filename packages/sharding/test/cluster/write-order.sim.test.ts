@@ -1,7 +1,7 @@
 // Goal: a method runs after its caller's earlier writes to the store. Method: whole nodes on virtual time.
 import { defineKey } from '@hearsay/node'
+import { type Member, trio, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import { expect, it } from 'vitest'
-import { type Member, trio, upTo } from '../../../../tests/kit/simulation/cluster.ts'
 import { shardedState } from '../../src/index.ts'
 
 const key = defineKey<number>('key')

@@ -3,8 +3,8 @@
 // observer's setup varies.
 import { lan } from '@hearsay/membership'
 import type { Effect } from '@hearsay/membership/internal'
+import { varied } from '@hearsay/test-kit/simulation/seeds.ts'
 import { describe, expect, it } from 'vitest'
-import { varied } from '../../../../tests/kit/simulation/seeds.ts'
 import { Cluster } from '../../src/cluster.ts'
 import { Forecast } from '../../src/faults/forecast.ts'
 import { apply } from '../../src/faults/injection.ts'

@@ -1,5 +1,5 @@
+import { varied } from '@hearsay/test-kit/simulation/seeds.ts'
 import { describe, expect, it } from 'vitest'
-import { varied } from '../../../../tests/kit/simulation/seeds.ts'
 import { Cluster } from '../../src/cluster.ts'
 import { FaultCounts, faultLabels } from '../../src/faults/counts.ts'
 import { Acquaintances } from '../../src/faults/forecast.ts'

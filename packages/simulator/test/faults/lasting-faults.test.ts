@@ -1,7 +1,8 @@
 // Goal: link and clock faults are layered on top of manual settings and other plans, and leave those intact when they
 // end. Method: a network with a fixed delay, so that each packet's latency shows which settings apply.
+
+import { varied } from '@hearsay/test-kit/simulation/seeds.ts'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { varied } from '../../../../tests/kit/simulation/seeds.ts'
 import { Cluster } from '../../src/cluster.ts'
 import { apply } from '../../src/faults/injection.ts'
 import type { Fault } from '../../src/faults/plan.ts'

@@ -7,7 +7,7 @@ import { pathToFileURL } from 'node:url'
 import { aligned } from '../table.mjs'
 
 const root = join(import.meta.dirname, '..', '..', '..', '..')
-const hooks = pathToFileURL(join(root, 'scripts', 'vitest', 'register-hooks.mjs')).href
+const hooks = pathToFileURL(join(root, 'tooling/vitest/register-hooks.mjs')).href
 const TIMEOUT_MS = 120_000
 
 /** Prints the counts by package, or with `json` the names of the functions by file. */

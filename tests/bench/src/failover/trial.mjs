@@ -5,7 +5,7 @@ import { randomUUID } from 'node:crypto'
 import { EventEmitter, once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { freePort } from '../../../../scripts/free-port.mjs'
+import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
 
 const TIMEOUT_MS = 120_000
 /** Time for the joins to end. A random probe interval is added, so that the crash has no fixed phase. */

@@ -2,16 +2,13 @@
  * Benchmarks receiving a ring update for one instance, from its bytes to the store, the gossip queue and the watchers.
  */
 
-import { decodePair, encodePair } from '../../../../packages/kv/src/replica/codec.ts'
-import { KvStore } from '../../../../packages/kv/src/store/kv-store.ts'
-import type { KvSystem } from '../../../../packages/kv/src/types/system.ts'
-import {
-  BroadcastQueue,
-  type TransmitLimits,
-} from '../../../../packages/membership/src/dissemination/broadcast-queue.ts'
-import { InstanceDesc } from '../../../../packages/ring/src/instances/instance-desc.ts'
-import { ringDesc } from '../../../../packages/ring/src/instances/merge-and-tombstones.ts'
-import { RingDesc } from '../../../../packages/ring/src/instances/ring-desc.ts'
+import { decodePair, encodePair } from '@hearsay/kv/src/replica/codec.ts'
+import { KvStore } from '@hearsay/kv/src/store/kv-store.ts'
+import type { KvSystem } from '@hearsay/kv/src/types/system.ts'
+import { BroadcastQueue, type TransmitLimits } from '@hearsay/membership/src/dissemination/broadcast-queue.ts'
+import { InstanceDesc } from '@hearsay/ring/src/instances/instance-desc.ts'
+import { ringDesc } from '@hearsay/ring/src/instances/merge-and-tombstones.ts'
+import { RingDesc } from '@hearsay/ring/src/instances/ring-desc.ts'
 import type { Item } from '../item.ts'
 import { lazily, whenDone } from '../membership/member.ts'
 import { oneAfterTheOther } from '../parts.ts'

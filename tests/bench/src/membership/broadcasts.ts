@@ -1,9 +1,9 @@
 /** Benchmarks filling and draining the broadcast queue. `go/memberlist/queue_task_test.go` uses the same broadcasts. */
 import { createHash } from 'node:crypto'
 import { equalBytes } from '@hearsay/encoding/internal'
+import { BroadcastQueue, transmitLimit } from '@hearsay/membership/src/dissemination/broadcast-queue.ts'
 import { Part } from '@hearsay/wire'
 import { MAX_COMPOUND_PARTS } from '@hearsay/wire/internal'
-import { BroadcastQueue, transmitLimit } from '../../../../packages/membership/src/dissemination/broadcast-queue.ts'
 import { aliveOf } from '../inputs.ts'
 import type { Item } from '../item.ts'
 import { lazily } from './member.ts'

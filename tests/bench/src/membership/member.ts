@@ -1,11 +1,11 @@
 /** Members without a network, identical to those that `go/memberlist/membership_test.go` creates. */
 
+import { Machine } from '@hearsay/membership/src/machine/machine.ts'
+import { nodeSystem } from '@hearsay/membership/src/options/system.ts'
+import { improved, type Policy } from '@hearsay/membership/src/types/policy.ts'
+import { lan, type Tuning } from '@hearsay/membership/src/types/tuning.ts'
 import type { PacketMessage } from '@hearsay/wire'
 import { defaultVersions } from '@hearsay/wire/internal'
-import { Machine } from '../../../../packages/membership/src/machine/machine.ts'
-import { nodeSystem } from '../../../../packages/membership/src/options/system.ts'
-import { improved, type Policy } from '../../../../packages/membership/src/types/policy.ts'
-import { lan, type Tuning } from '../../../../packages/membership/src/types/tuning.ts'
 import { aliveOf } from '../inputs.ts'
 
 export const selfName = 'member-27-bytes-long-name-0'

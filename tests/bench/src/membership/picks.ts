@@ -1,8 +1,9 @@
 /** Benchmarks picking a few random members from a large cluster. */
+
+import { pickPeers } from '@hearsay/membership/src/dissemination/peer-selection.ts'
+import { PeerColumns } from '@hearsay/membership/src/table/member-table.ts'
+import { isLivePeer } from '@hearsay/membership/src/types/members.ts'
 import { defaultVersions } from '@hearsay/wire/internal'
-import { pickPeers } from '../../../../packages/membership/src/dissemination/peer-selection.ts'
-import { PeerColumns } from '../../../../packages/membership/src/table/member-table.ts'
-import { isLivePeer } from '../../../../packages/membership/src/types/members.ts'
 import { aliveOf } from '../inputs.ts'
 import type { Item } from '../item.ts'
 import { lazily, random, selfName } from './member.ts'

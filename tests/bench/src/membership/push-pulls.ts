@@ -1,7 +1,7 @@
 /** Benchmarks sending and merging push/pull states. */
 import { equalBytes } from '@hearsay/encoding/internal'
+import type { Machine } from '@hearsay/membership/src/machine/machine.ts'
 import { encodeStreamMessage, type NodeState, type PushPull, StreamReader } from '@hearsay/wire'
-import type { Machine } from '../../../../packages/membership/src/machine/machine.ts'
 import { stateOf } from '../inputs.ts'
 import type { Item } from '../item.ts'
 import { from, label, lazily, machineOf, viewOf, whenDone } from './member.ts'

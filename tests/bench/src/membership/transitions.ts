@@ -1,7 +1,7 @@
 /** Benchmarks the state transition that one decoded message causes. */
 import { equalBytes } from '@hearsay/encoding/internal'
+import { improved } from '@hearsay/membership/src/types/policy.ts'
 import type { Alive } from '@hearsay/wire'
-import { improved } from '../../../../packages/membership/src/types/policy.ts'
 import { aliveOf } from '../inputs.ts'
 import type { Item } from '../item.ts'
 import { lazily, machineOf, otherName, selfName, tell, viewOf } from './member.ts'

@@ -8,7 +8,7 @@ import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { requirePrograms } from '../../../../scripts/debian-packages.mjs'
+import { requirePrograms } from '@hearsay/test-kit/processes/debian-packages.mjs'
 
 const host = '127.0.0.1'
 /** Debian installs nats-server in /usr/sbin, which is only on root's PATH. */

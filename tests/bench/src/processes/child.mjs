@@ -3,7 +3,7 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
-import { requirePrograms } from '../../../../scripts/debian-packages.mjs'
+import { requirePrograms } from '@hearsay/test-kit/processes/debian-packages.mjs'
 
 /**
  * Starts a child, pinned to `core` if given. `ask(line)` resolves with the response, and `stop()` when the process has

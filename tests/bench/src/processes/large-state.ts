@@ -10,9 +10,9 @@
  */
 import { readFileSync } from 'node:fs'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
-import { createNode } from '../../../../apps/node/src/create-node.ts'
-import type { HearsayNode } from '../../../../apps/node/src/node.ts'
-import { ringDesc } from '../../../../packages/ring/src/instances/merge-and-tombstones.ts'
+import { createNode } from '@hearsay/node/src/create-node.ts'
+import type { HearsayNode } from '@hearsay/node/src/node.ts'
+import { ringDesc } from '@hearsay/ring/src/instances/merge-and-tombstones.ts'
 import { ringOf } from '../kv/receive.ts'
 import { label, selfName } from '../membership/member.ts'
 import { answerLines } from './lines.ts'

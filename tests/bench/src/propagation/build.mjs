@@ -4,8 +4,8 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { dskitMemberlist } from '../../../../scripts/dskit-memberlist.mjs'
-import { go } from '../../../../scripts/go-library.mjs'
+import { dskitMemberlist } from '@hearsay/test-kit/go/dskit-memberlist.mjs'
+import { go } from '@hearsay/test-kit/go/go-library.mjs'
 import { bundle } from '../messaging/build.mjs'
 
 const bench = join(import.meta.dirname, '..', '..')

@@ -1,7 +1,7 @@
 // Compares the processor time of everyday calls with that of the latest release, in alternating rounds.
 
 import { join } from 'node:path'
-import { RELEASE } from '../../../../scripts/releases.mjs'
+import { RELEASE } from '@hearsay/release/releases.mjs'
 import { startChild } from '../processes/child.mjs'
 import { bundleAt } from '../propagation/build.mjs'
 import { median, medianInterval } from '../statistics.mjs'

@@ -4,9 +4,9 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { InstanceDesc, RingDesc, ringDesc } from '@hearsay/ring'
-import { StorePeer } from '../../../kit/go/store-peer.ts'
-import runFolder from '../../../kit/processes/run-folder.ts'
-import { type RingServer, ringServers } from '../../../kit/servers/ring-servers.ts'
+import { StorePeer } from '@hearsay/test-kit/go/store-peer.ts'
+import runFolder from '@hearsay/test-kit/processes/run-folder.ts'
+import { type RingServer, ringServers } from '@hearsay/test-kit/servers/ring-servers.ts'
 import { countInConsul, countInEtcd } from './request-counts.ts'
 
 type StoreName = keyof typeof ringServers

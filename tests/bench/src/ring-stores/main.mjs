@@ -3,7 +3,7 @@
 //   npm run bench -- --ring-stores [--json]
 
 import { join } from 'node:path'
-import { withSourceModule } from '../../../kit/processes/typescript.mjs'
+import { withSourceModule } from '@hearsay/test-kit/processes/typescript.mjs'
 import { formatAim, verdictOf } from '../guards.mjs'
 import { ourSide, startOurs } from '../our-side.mjs'
 import { median } from '../statistics.mjs'

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { createServer, request } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import type { RingServer } from '../../../kit/servers/ring-servers.ts'
+import type { RingServer } from '@hearsay/test-kit/servers/ring-servers.ts'
 
 export interface RequestCounter {
   /** The address that clients must use. */

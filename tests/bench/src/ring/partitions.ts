@@ -1,24 +1,24 @@
 /** Benchmarks the partition ring: key lookups, grouping a batch by partition, token ranges, and partition owners. */
 
-import { InstanceDesc } from '../../../../packages/ring/src/instances/instance-desc.ts'
-import { ringDesc } from '../../../../packages/ring/src/instances/merge-and-tombstones.ts'
-import { RingDesc } from '../../../../packages/ring/src/instances/ring-desc.ts'
-import { operations } from '../../../../packages/ring/src/lookup/operations.ts'
-import { RingView } from '../../../../packages/ring/src/lookup/ring-view.ts'
-import { partitionRingDesc } from '../../../../packages/ring/src/partitions/merge-and-tombstones.ts'
+import { InstanceDesc } from '@hearsay/ring/src/instances/instance-desc.ts'
+import { ringDesc } from '@hearsay/ring/src/instances/merge-and-tombstones.ts'
+import { RingDesc } from '@hearsay/ring/src/instances/ring-desc.ts'
+import { operations } from '@hearsay/ring/src/lookup/operations.ts'
+import { RingView } from '@hearsay/ring/src/lookup/ring-view.ts'
+import { partitionRingDesc } from '@hearsay/ring/src/partitions/merge-and-tombstones.ts'
 import {
   owner,
   PartitionRingDesc,
   PartitionState,
   partition,
-} from '../../../../packages/ring/src/partitions/partition-ring-desc.ts'
+} from '@hearsay/ring/src/partitions/partition-ring-desc.ts'
 import {
   activePartitionBatchRing,
   type PartitionKeys,
   PartitionRingView,
   partitionReplicationSets,
-} from '../../../../packages/ring/src/partitions/partition-ring-view.ts'
-import { partitionTokens } from '../../../../packages/ring/src/tokens/tokens.ts'
+} from '@hearsay/ring/src/partitions/partition-ring-view.ts'
+import { partitionTokens } from '@hearsay/ring/src/tokens/tokens.ts'
 import { randomBytes } from '../inputs.ts'
 import type { Item } from '../item.ts'
 import { lazily } from '../membership/member.ts'

@@ -1,6 +1,6 @@
 /** Deterministic rings for the benchmarks. */
-import { InstanceDesc } from '../../../../packages/ring/src/instances/instance-desc.ts'
-import { RingDesc } from '../../../../packages/ring/src/instances/ring-desc.ts'
+import { InstanceDesc } from '@hearsay/ring/src/instances/instance-desc.ts'
+import { RingDesc } from '@hearsay/ring/src/instances/ring-desc.ts'
 import { randomBytes } from '../inputs.ts'
 
 /** The heartbeat time of every instance, in Unix seconds. */

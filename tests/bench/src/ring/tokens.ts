@@ -1,5 +1,5 @@
 /** Benchmarks generating the tokens of instance 1,000, which depend on those of all earlier instances. */
-import { SpreadTable } from '../../../../packages/ring/src/tokens/tokens.ts'
+import { SpreadTable } from '@hearsay/ring/src/tokens/tokens.ts'
 import type { Item } from '../item.ts'
 import { bigEndian } from '../parts.ts'
 

@@ -1,6 +1,6 @@
 /** Runs `hearsay` commands in a thread of their own, so that their work does not count as turns of the member. */
 import { parentPort } from 'node:worker_threads'
-import { runCli } from '../../../../packages/cli/src/index.ts'
+import { runCli } from '@hearsay/cli'
 import { threadNs } from '../processes/turns.ts'
 
 parentPort!.on('message', async ({ args, stdin }: { args: string[]; stdin: string }) => {

@@ -1,5 +1,5 @@
 /** A disk that counts the bytes written to it. */
-import { nodeSystem } from '../../../../packages/persistence/src/system.ts'
+import { nodeSystem } from '@hearsay/persistence/src/system.ts'
 
 let totalBytes = 0
 

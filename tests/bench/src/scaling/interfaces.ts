@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
+import { type Admin, createAdmin } from '@hearsay/admin'
+import { serveHttp } from '@hearsay/admin/src/http-server.ts'
+import { exitCodes } from '@hearsay/cli/src/errors.ts'
 import type { HearsayNode } from '@hearsay/node'
-import { serveHttp } from '../../../../packages/admin/src/http-server.ts'
-import { type Admin, createAdmin } from '../../../../packages/admin/src/index.ts'
-import { exitCodes } from '../../../../packages/cli/src/errors.ts'
 import type { Operations } from './collection.ts'
 
 export interface Interfaces {

@@ -9,7 +9,7 @@
  *   pace SECONDS           runs the operation once a second; the figures, as JSON
  */
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
-import { ENCODE_AFTER_MS } from '../../../../packages/kv/src/store/encode-ahead.ts'
+import { ENCODE_AFTER_MS } from '@hearsay/kv/src/store/encode-ahead.ts'
 import { answerLines } from '../processes/lines.ts'
 import { longestTurnNs, threadNs } from '../processes/turns.ts'
 import type { Collection, Collections, Operation } from './collection.ts'

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { withSourceModule } from '../../../kit/processes/typescript.mjs'
+import { withSourceModule } from '@hearsay/test-kit/processes/typescript.mjs'
 import { startChild } from '../processes/child.mjs'
 import { bundleAt } from '../propagation/build.mjs'
 

@@ -1,7 +1,7 @@
 // The measurements of sharded state. Each returns rows for the table, and throws if a call was lost or ran twice.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { RELEASE } from '../../../../scripts/releases.mjs'
+import { RELEASE } from '@hearsay/release/releases.mjs'
 import { compare, takeTurns } from '../messaging/contest.mjs'
 import { startServer } from '../messaging/servers.mjs'
 import { median } from '../statistics.mjs'

@@ -1,8 +1,8 @@
 /** The PostgreSQL server of the benchmark. It is installed if it is missing. */
 import { tmpdir } from 'node:os'
-import type { ServerProcess } from '../../../kit/processes/programs.ts'
-import createRunFolder from '../../../kit/processes/run-folder.ts'
-import { poolOf, startPostgres } from '../../../kit/servers/postgres.ts'
+import type { ServerProcess } from '@hearsay/test-kit/processes/programs.ts'
+import createRunFolder from '@hearsay/test-kit/processes/run-folder.ts'
+import { poolOf, startPostgres } from '@hearsay/test-kit/servers/postgres.ts'
 
 /** Calls `use` with a server that flushes each commit to disk, and then removes the server. */
 export async function withPostgres<T>(use: (port: number, version: string) => Promise<T>): Promise<T> {

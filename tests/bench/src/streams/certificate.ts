@@ -1,5 +1,5 @@
 /** Issues the certificate of the TLS side. It is a process of its own, so that its library adds to no one's memory. */
-import { authority } from '../../../../packages/transport/test/certificates.ts'
+import { authority } from '@hearsay/transport/test/certificates.ts'
 import { answerLines } from '../processes/lines.ts'
 
 answerLines({

@@ -14,9 +14,9 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { root } from '../../../../scripts/lock.mjs'
-import { published } from '../../../../scripts/packages/published.mjs'
-import { run } from '../../../../scripts/packages/run.mjs'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
+import { run } from '@hearsay/bootstrap/commands.mjs'
+import { published } from '@hearsay/release/published.mjs'
 
 /**
  * Clones the last commit of this checkout, or updates an earlier clone to it, and installs the dependencies.
@@ -43,7 +43,7 @@ export function prepareClone(clone) {
     writeFileSync(stamp, '')
   }
   hoistWorkspace(clone)
-  // Otherwise, scripts/install.mjs would install again after any change of package.json.
+  // Otherwise, tooling/bootstrap/install.mjs would install again after any change of package.json.
   utimesSync(join(clone, 'node_modules/.modules.yaml'), new Date(), new Date())
 }
 

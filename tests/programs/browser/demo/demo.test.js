@@ -1,9 +1,10 @@
 // Goal: every control of the demo's page has its effect on the real members. Method: one demo runs in a terminal, and
 // the tests operate its page in order, by mouse, by keyboard, and by touch at a phone's width.
+
+import { accessibilityProblems } from '@hearsay/admin/browser/accessible.ts'
+import { openBrowser } from '@hearsay/test-kit/processes/chromium.mjs'
+import { isFull } from '@hearsay/vitest-config/runs'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { accessibilityProblems } from '../../../../packages/admin/browser/accessible.ts'
-import { isFull } from '../../../../vitest.runs.ts'
-import { openBrowser } from '../../../kit/processes/chromium.mjs'
 import { DESKTOP, PHONE, startDemo } from './driver.js'
 
 let browser

@@ -1,7 +1,7 @@
 // Takes docs/pictures/demo-*.png: node tests/programs/browser/demo/pictures.js
 import { join } from 'node:path'
-import { root } from '../../../../scripts/lock.mjs'
-import { openBrowser } from '../../../kit/processes/chromium.mjs'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
+import { openBrowser } from '@hearsay/test-kit/processes/chromium.mjs'
 import { DESKTOP, startDemo } from './driver.js'
 
 const browser = await openBrowser()

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { root } from '../../../../scripts/lock.mjs'
+import { root } from '@hearsay/bootstrap/checkout.mjs'
 
 export const DESKTOP = { viewport: { width: 900, height: 520 } }
 export const PHONE = { viewport: { width: 375, height: 667 }, isMobile: true, hasTouch: true }

@@ -1,9 +1,10 @@
 // Drives examples/rooms in Chromium: HEARSAY_TEST_RUNS=full npx vitest run --root tests/programs/browser/rooms
+
+import { openBrowser } from '@hearsay/test-kit/processes/chromium.mjs'
+import { startPostgres } from '@hearsay/test-kit/servers/postgres.ts'
 import { afterAll, beforeAll, describe, expect, it, onTestFailed, onTestFinished } from 'vitest'
 import { Database } from '../../../../examples/rooms/src/database.js'
 import { testDatabase } from '../../../../examples/rooms/test/database-contract.js'
-import { openBrowser } from '../../../kit/processes/chromium.mjs'
-import { startPostgres } from '../../../kit/servers/postgres.ts'
 import { DESKTOP, enter, PHONE, say, startRooms } from './driver.js'
 
 const AUTHORS = ['guest-1', '<i>guest-2</i>', 'guest-3']

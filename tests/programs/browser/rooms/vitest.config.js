@@ -1,5 +1,5 @@
+import { nativeSources, shared, usual } from '@hearsay/vitest-config'
 import { defineConfig } from 'vitest/config'
-import { nativeSources, shared, usual } from '../../../../vitest.shared.ts'
 
 export default defineConfig({
   ...shared,

@@ -1,8 +1,8 @@
 /** Installs and compiles the servers before the first test, so that the timeouts of tests need not allow for that. */
-import { requirePrograms } from '../../../../scripts/debian-packages.mjs'
-import { isFull } from '../../../../vitest.runs.ts'
-import { programOf } from '../../../kit/processes/programs.ts'
-import { etcdProgram, etcdVersions } from '../../../kit/servers/etcd.ts'
+import { requirePrograms } from '@hearsay/test-kit/processes/debian-packages.mjs'
+import { programOf } from '@hearsay/test-kit/processes/programs.ts'
+import { etcdProgram, etcdVersions } from '@hearsay/test-kit/servers/etcd.ts'
+import { isFull } from '@hearsay/vitest-config/runs'
 import { buildCompetitor } from './go-competitor.ts'
 
 export function setup(): void {

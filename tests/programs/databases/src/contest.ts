@@ -7,8 +7,8 @@ import { once } from 'node:events'
 import { rmSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { type CutNetwork, startNetwork } from '@hearsay/test-kit/servers/cut-network.ts'
 import { build } from 'esbuild'
-import { type CutNetwork, startNetwork } from '../../../kit/servers/cut-network.ts'
 import { clock, type Entry, type LogEntry, type Target } from './holder-log.ts'
 
 /** A competing process. */

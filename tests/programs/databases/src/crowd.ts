@@ -1,6 +1,6 @@
 /** Measures many waiters for one lease, each with its own store, as separate processes would have. */
 import { createLeases, type LeaseStore } from '@hearsay/lease'
-import { raisePriority } from '../../../kit/processes/programs.ts'
+import { raisePriority } from '@hearsay/test-kit/processes/programs.ts'
 
 const MEMBERS = 101
 /**

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { programOf } from '../../../kit/processes/programs.ts'
+import { programOf } from '@hearsay/test-kit/processes/programs.ts'
 
 const source = fileURLToPath(new URL('../go', import.meta.url))
 const binary = fileURLToPath(new URL('../node_modules/.built/go-competitor', import.meta.url))

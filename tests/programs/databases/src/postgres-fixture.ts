@@ -2,12 +2,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import type * as Lease from '@hearsay/lease'
+import { type ServerProcess, temporaryFolder } from '@hearsay/test-kit/processes/programs.ts'
+import { COMMITS, packagesAt, type Release } from '@hearsay/test-kit/releases.ts'
+import { poolOf, startPgBouncer, startPostgres } from '@hearsay/test-kit/servers/postgres.ts'
 import { build } from 'esbuild'
 import type pg from 'pg'
 import { afterAll, beforeAll } from 'vitest'
-import { type ServerProcess, temporaryFolder } from '../../../kit/processes/programs.ts'
-import { COMMITS, packagesAt, type Release } from '../../../kit/releases.ts'
-import { poolOf, startPgBouncer, startPostgres } from '../../../kit/servers/postgres.ts'
 
 export interface TestDatabase {
   readonly name: string

@@ -8,13 +8,13 @@ import {
   shardedState,
   sqliteStorage,
 } from '@hearsay/sharding'
+import { HOST, temporaryFolder } from '@hearsay/test-kit/processes/programs.ts'
+import { importReleased, RELEASE } from '@hearsay/test-kit/releases.ts'
+import { USER } from '@hearsay/test-kit/servers/postgres.ts'
 import Libsql from 'libsql'
 import type pg from 'pg'
 import postgres from 'postgres'
 import { beforeAll, onTestFinished } from 'vitest'
-import { HOST, temporaryFolder } from '../../../kit/processes/programs.ts'
-import { importReleased, RELEASE } from '../../../kit/releases.ts'
-import { USER } from '../../../kit/servers/postgres.ts'
 import { type TestDatabase, usePostgres } from './postgres-fixture.ts'
 
 export const current = { postgresStorage, sqliteStorage, shardedState }

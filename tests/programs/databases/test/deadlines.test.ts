@@ -3,10 +3,10 @@ import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { HOST } from '@hearsay/test-kit/processes/programs.ts'
+import { USER } from '@hearsay/test-kit/servers/postgres.ts'
 import { build } from 'esbuild'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
-import { HOST } from '../../../kit/processes/programs.ts'
-import { USER } from '../../../kit/servers/postgres.ts'
 import { usePostgres } from '../src/postgres-fixture.ts'
 
 const AUCTION_COUNT = 100

@@ -4,11 +4,9 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createEtcdClient, type EtcdClientOptions } from '@hearsay/etcd'
-import { Etcd3 } from 'etcd3'
-import { describe, it, type TestContext } from 'vitest'
-import { freePort } from '../../../../scripts/free-port.mjs'
-import { HOST } from '../../../kit/processes/programs.ts'
-import { startNetwork } from '../../../kit/servers/cut-network.ts'
+import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
+import { HOST } from '@hearsay/test-kit/processes/programs.ts'
+import { startNetwork } from '@hearsay/test-kit/servers/cut-network.ts'
 import {
   type EtcdVersion,
   etcdProgram,
@@ -17,7 +15,9 @@ import {
   NO_FSYNC,
   startEtcd,
   urlOf,
-} from '../../../kit/servers/etcd.ts'
+} from '@hearsay/test-kit/servers/etcd.ts'
+import { Etcd3 } from 'etcd3'
+import { describe, it, type TestContext } from 'vitest'
 import { pairOf, watchLog } from '../src/etcd-watch-log.ts'
 
 for (const version of etcdVersions) etcdProgram(version)

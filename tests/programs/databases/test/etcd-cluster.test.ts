@@ -3,8 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createEtcdClient } from '@hearsay/etcd'
 import { createLeases, etcdLeases } from '@hearsay/lease'
-import { beforeAll, describe, it, type TestContext, vi } from 'vitest'
-import { raisePriority, type ServerProcess } from '../../../kit/processes/programs.ts'
+import { raisePriority, type ServerProcess } from '@hearsay/test-kit/processes/programs.ts'
 import {
   type EtcdCluster,
   type EtcdVersion,
@@ -13,7 +12,8 @@ import {
   metricOf,
   startEtcdCluster,
   urlOf,
-} from '../../../kit/servers/etcd.ts'
+} from '@hearsay/test-kit/servers/etcd.ts'
+import { beforeAll, describe, it, type TestContext, vi } from 'vitest'
 import { watchLog } from '../src/etcd-watch-log.ts'
 
 // Each test runs three servers and up to 24 clients. More of them at once starve each other on a small machine.

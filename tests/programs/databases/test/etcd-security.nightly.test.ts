@@ -5,10 +5,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { inspect } from 'node:util'
 import { createEtcdClient, type EtcdClientOptions, type EtcdTlsOptions } from '@hearsay/etcd'
 import { createLeases, etcdLeases } from '@hearsay/lease'
-import { Etcd3, type IOptions } from 'etcd3'
-import { describe, it, type TestContext } from 'vitest'
-import { HOST } from '../../../kit/processes/programs.ts'
-import { startNetwork } from '../../../kit/servers/cut-network.ts'
+import { HOST } from '@hearsay/test-kit/processes/programs.ts'
+import { startNetwork } from '@hearsay/test-kit/servers/cut-network.ts'
 import {
   type EtcdVersion,
   etcdProgram,
@@ -17,8 +15,10 @@ import {
   NO_FSYNC,
   startEtcd,
   urlOf,
-} from '../../../kit/servers/etcd.ts'
-import { createCertificates, enableAuth, PASSWORD, tokenFlags } from '../../../kit/servers/etcd-security.ts'
+} from '@hearsay/test-kit/servers/etcd.ts'
+import { createCertificates, enableAuth, PASSWORD, tokenFlags } from '@hearsay/test-kit/servers/etcd-security.ts'
+import { Etcd3, type IOptions } from 'etcd3'
+import { describe, it, type TestContext } from 'vitest'
 import { watchLog } from '../src/etcd-watch-log.ts'
 
 const KEY = 'hearsay/leases/k'

@@ -2,9 +2,9 @@
 // one server of each kind, which 46ded5b uses first, so that every test runs on the tables and keys that it created.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { LeaseHolder, RunOnceOptions, TickLease } from '@hearsay/lease'
+import { HOST } from '@hearsay/test-kit/processes/programs.ts'
+import { RELEASE, type Release } from '@hearsay/test-kit/releases.ts'
 import { afterAll, beforeAll, describe, it, type TestContext, vi } from 'vitest'
-import { HOST } from '../../../kit/processes/programs.ts'
-import { RELEASE, type Release } from '../../../kit/releases.ts'
 import { type Backend, backends } from '../src/backends.ts'
 import { clock, type Target } from '../src/holder-log.ts'
 import { buildReleased, type ReleasedProcess, startReleased } from '../src/released-process.ts'

@@ -3,12 +3,12 @@
 // one address.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createLeases, fencedTransaction, type LeaseStore, postgresLeases, redisLeases } from '@hearsay/lease'
+import { HOST, type ServerProcess } from '@hearsay/test-kit/processes/programs.ts'
+import { type CutNetwork, startNetwork } from '@hearsay/test-kit/servers/cut-network.ts'
+import { answers, poolOf, startPostgres, startStandby } from '@hearsay/test-kit/servers/postgres.ts'
+import { startRedis } from '@hearsay/test-kit/servers/redis.ts'
 import { Redis } from 'ioredis'
 import { afterAll, expect, it, vi } from 'vitest'
-import { HOST, type ServerProcess } from '../../../kit/processes/programs.ts'
-import { type CutNetwork, startNetwork } from '../../../kit/servers/cut-network.ts'
-import { answers, poolOf, startPostgres, startStandby } from '../../../kit/servers/postgres.ts'
-import { startRedis } from '../../../kit/servers/redis.ts'
 
 /** Cleanup functions, which also run after a failed test. */
 const ends: (() => unknown)[] = []

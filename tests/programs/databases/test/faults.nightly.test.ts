@@ -3,8 +3,8 @@
 // HEARSAY_LEASES=full takes measurements and regenerates tests/measurements/leases.md.
 
 import { loadavg } from 'node:os'
+import { HOST } from '@hearsay/test-kit/processes/programs.ts'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { HOST } from '../../../kit/processes/programs.ts'
 import { type Backend, backends } from '../src/backends.ts'
 import { buildHolder, Contest } from '../src/contest.ts'
 import { crowd } from '../src/crowd.ts'

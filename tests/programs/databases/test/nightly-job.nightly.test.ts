@@ -12,11 +12,11 @@ import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { announcedSeed, Chance } from '@hearsay/test-kit/chance.ts'
+import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
+import { HOST, type ServerProcess, temporaryFolder } from '@hearsay/test-kit/processes/programs.ts'
+import { startPostgres, USER } from '@hearsay/test-kit/servers/postgres.ts'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { freePort } from '../../../../scripts/free-port.mjs'
-import { announcedSeed, Chance } from '../../../kit/chance.ts'
-import { HOST, type ServerProcess, temporaryFolder } from '../../../kit/processes/programs.ts'
-import { startPostgres, USER } from '../../../kit/servers/postgres.ts'
 
 const NIGHTS = Number(process.env.HEARSAY_NIGHTS ?? 60)
 const MEMBERS = 4

@@ -10,9 +10,9 @@ import {
   postgresLeasesCleanupSql,
   postgresLeasesSql,
 } from '@hearsay/lease'
+import { RELEASE } from '@hearsay/test-kit/releases.ts'
+import { poolOf, startWithClock } from '@hearsay/test-kit/servers/postgres.ts'
 import { describe, expect, it, vi } from 'vitest'
-import { RELEASE } from '../../../kit/releases.ts'
-import { poolOf, startWithClock } from '../../../kit/servers/postgres.ts'
 import {
   ask,
   collectingLogger,

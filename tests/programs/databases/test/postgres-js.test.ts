@@ -5,11 +5,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { createLeases, fencedTransaction, postgresLeases } from '@hearsay/lease'
 import { leaseStoreTests } from '@hearsay/lease/test-kit'
+import { HOST } from '@hearsay/test-kit/processes/programs.ts'
 import type pg from 'pg'
 import postgres from 'postgres'
 import postgres3 from 'postgres-3'
 import { afterAll, beforeAll, describe, expect, expectTypeOf, it, vi } from 'vitest'
-import { HOST } from '../../../kit/processes/programs.ts'
 import { ask, PATIENTLY, signal, type TestDatabase, usePostgres } from '../src/postgres-fixture.ts'
 
 const createDatabase = usePostgres()

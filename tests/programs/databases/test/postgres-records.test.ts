@@ -1,10 +1,10 @@
 // Goal: the record of a lease in PostgreSQL is an atomic, durable value that needs no privilege beyond those for
 // leases.
 import { postgresLeases, postgresLeasesSql } from '@hearsay/lease'
+import type { ServerProcess } from '@hearsay/test-kit/processes/programs.ts'
+import { answers, poolOf, startPostgres } from '@hearsay/test-kit/servers/postgres.ts'
 import type pg from 'pg'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import type { ServerProcess } from '../../../kit/processes/programs.ts'
-import { answers, poolOf, startPostgres } from '../../../kit/servers/postgres.ts'
 
 let server: ServerProcess
 let pool: pg.Pool

@@ -2,9 +2,9 @@
 // PostgreSQL.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createLeases, fencedTransaction, postgresLeases, postgresLeasesSql } from '@hearsay/lease'
+import { answers, poolOf, startPostgres } from '@hearsay/test-kit/servers/postgres.ts'
 import type pg from 'pg'
 import { describe, expect, it } from 'vitest'
-import { answers, poolOf, startPostgres } from '../../../kit/servers/postgres.ts'
 import { ask, collectingLogger, releasedPostgres, signal, usePostgres } from '../src/postgres-fixture.ts'
 
 const createDatabase = usePostgres()

@@ -11,11 +11,18 @@ import {
   postgresLeasesSql,
 } from '@hearsay/lease'
 import { leaseStoreTests } from '@hearsay/lease/test-kit'
+import { HOST, type ServerProcess } from '@hearsay/test-kit/processes/programs.ts'
+import { startNetwork } from '@hearsay/test-kit/servers/cut-network.ts'
+import {
+  answers,
+  poolOf,
+  startPgBouncer,
+  startPostgres,
+  startWithClock,
+  USER,
+} from '@hearsay/test-kit/servers/postgres.ts'
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { HOST, type ServerProcess } from '../../../kit/processes/programs.ts'
-import { startNetwork } from '../../../kit/servers/cut-network.ts'
-import { answers, poolOf, startPgBouncer, startPostgres, startWithClock, USER } from '../../../kit/servers/postgres.ts'
 import { keepsHolderWhileClockIsSet } from '../src/clock.ts'
 import { runSample } from '../src/readme.ts'
 

@@ -1,10 +1,10 @@
 // Goal: a server on which a lease could have two holders is refused, with the remedy.
 import { createLeases, fencedTransaction, postgresLeases, postgresLeasesSql, redisLeases } from '@hearsay/lease'
+import { HOST } from '@hearsay/test-kit/processes/programs.ts'
+import { answers, poolOf, startStandby } from '@hearsay/test-kit/servers/postgres.ts'
+import { startRedis } from '@hearsay/test-kit/servers/redis.ts'
 import { Redis } from 'ioredis'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { HOST } from '../../../kit/processes/programs.ts'
-import { answers, poolOf, startStandby } from '../../../kit/servers/postgres.ts'
-import { startRedis } from '../../../kit/servers/redis.ts'
 import { ask, PATIENTLY, usePostgres } from '../src/postgres-fixture.ts'
 
 const refusal = (remedy: RegExp) => ({ code: 'STORE_UNUSABLE', message: expect.stringMatching(remedy) })

@@ -5,11 +5,11 @@ import { once } from 'node:events'
 import { rmSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
+import { HOST } from '@hearsay/test-kit/processes/programs.ts'
+import { poolOf, startPostgres, USER } from '@hearsay/test-kit/servers/postgres.ts'
 import { build } from 'esbuild'
 import ts from 'typescript'
 import { afterAll, it } from 'vitest'
-import { HOST } from '../../../kit/processes/programs.ts'
-import { poolOf, startPostgres, USER } from '../../../kit/servers/postgres.ts'
 import { sectionOf } from '../src/readme.ts'
 
 const TICKS = 10

@@ -7,9 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { memoryNetwork } from '@hearsay/node'
 import { postgresStorage, postgresStorageSql, type StateStorage, shardedState } from '@hearsay/sharding'
+import { answers, poolOf, startPgBouncer, startPostgres } from '@hearsay/test-kit/servers/postgres.ts'
 import type pg from 'pg'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { answers, poolOf, startPgBouncer, startPostgres } from '../../../kit/servers/postgres.ts'
 import {
   type Account,
   current,

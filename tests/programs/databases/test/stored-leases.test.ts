@@ -1,9 +1,10 @@
 // Goal: the leases, fencing tokens and tick records that each earlier commit has stored still count. Method: a process
 // of that commit uses a new server, and is killed while it holds a lease and runs a job.
+
+import { HOST } from '@hearsay/test-kit/processes/programs.ts'
+import { RELEASE, type Release, writersSince } from '@hearsay/test-kit/releases.ts'
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { afterAll, describe, it, vi } from 'vitest'
-import { nightlyOnly } from '../../../../vitest.runs.ts'
-import { HOST } from '../../../kit/processes/programs.ts'
-import { RELEASE, type Release, writersSince } from '../../../kit/releases.ts'
 import { backends } from '../src/backends.ts'
 import { buildReleased, startReleased } from '../src/released-process.ts'
 import { replicaOn } from '../src/replicas.ts'

@@ -4,8 +4,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { NodeOptions } from '@hearsay/node'
+import { COMMITS, packagesAt, type Release } from '@hearsay/test-kit/releases.ts'
 import { build } from 'esbuild'
-import { COMMITS, packagesAt, type Release } from '../../../kit/releases.ts'
 import type { commands } from './messenger.ts'
 
 type Commands = typeof commands

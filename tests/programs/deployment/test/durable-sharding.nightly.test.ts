@@ -1,8 +1,9 @@
 /** Durable sharded state with real processes and PostgreSQL, checked against a ledger of all calls. */
+
+import type { ServerProcess } from '@hearsay/test-kit/processes/programs.ts'
+import createRunFolder from '@hearsay/test-kit/processes/run-folder.ts'
+import { startPostgres } from '@hearsay/test-kit/servers/postgres.ts'
 import { afterAll, beforeAll, describe, expect, it, onTestFailed } from 'vitest'
-import type { ServerProcess } from '../../../kit/processes/programs.ts'
-import createRunFolder from '../../../kit/processes/run-folder.ts'
-import { startPostgres } from '../../../kit/servers/postgres.ts'
 import { DurableCluster, KEYS } from '../src/durable/cluster.ts'
 import { buildHost } from '../src/durable/host-process.ts'
 

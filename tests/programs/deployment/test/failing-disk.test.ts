@@ -5,10 +5,10 @@ import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { json, program, start, useBundle } from '@hearsay/daemon/test/daemon-process.ts'
+import { apiToken, TOKEN_FILE } from '@hearsay/test-kit/processes/http-api.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { json, program, start, useBundle } from '../../../../apps/daemon/test/daemon-process.ts'
-import { apiToken, TOKEN_FILE } from '../../../kit/processes/http-api.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 
 const DISK_BYTES = 256 * 1024
 

@@ -3,9 +3,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createNode } from '@hearsay/node'
+import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
+import { RELEASE } from '@hearsay/test-kit/releases.ts'
 import { describe, expect, it, vi } from 'vitest'
-import { freePort } from '../../../../scripts/free-port.mjs'
-import { RELEASE } from '../../../kit/releases.ts'
 import { Link } from '../src/link.ts'
 import { type Messenger, startMessenger } from '../src/messengers.ts'
 

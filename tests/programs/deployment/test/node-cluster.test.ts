@@ -2,8 +2,8 @@
 // together and fill the range.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { freeRange } from '@hearsay/test-kit/processes/ports.ts'
 import { expect, it } from 'vitest'
-import { freeRange } from '../../../kit/processes/ports.ts'
 import { buildWorker, expectCluster, reportsIn, type WorkerSettings } from '../src/workers.ts'
 
 it.each(['udp', 'tcp'] as const)(

@@ -4,9 +4,9 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { freeRange } from '@hearsay/test-kit/processes/ports.ts'
 import { build } from 'esbuild'
 import { expect, it } from 'vitest'
-import { freeRange } from '../../../kit/processes/ports.ts'
 
 const readme = readFileSync(join(import.meta.dirname, '../../../../README.md'), 'utf8')
 const server = /^\/\/ server\.mjs\n(.*?)^```$/ms.exec(readme)![1]!

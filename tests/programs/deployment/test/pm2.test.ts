@@ -5,8 +5,8 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { freeRange } from '@hearsay/test-kit/processes/ports.ts'
 import { expect, it, onTestFinished } from 'vitest'
-import { freeRange } from '../../../kit/processes/ports.ts'
 import { buildWorker, expectCluster, reportsIn, type WorkerSettings } from '../src/workers.ts'
 
 const pm2Program = createRequire(import.meta.url).resolve('pm2/bin/pm2')

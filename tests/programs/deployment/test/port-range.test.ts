@@ -1,8 +1,8 @@
 // Goal: `bindPortRange` of `createNode` on real sockets. Method: nodes of this process on loopback, beside sockets that
 // only hold a port.
 import { createNode, type HearsayNode, type NodeOptions, register } from '@hearsay/node'
+import { freeRange, occupy } from '@hearsay/test-kit/processes/ports.ts'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { freeRange, occupy } from '../../../kit/processes/ports.ts'
 
 async function host(size: number, usual: NodeOptions = {}) {
   const bindPortRange = await freeRange(size)

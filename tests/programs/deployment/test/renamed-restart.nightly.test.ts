@@ -1,7 +1,8 @@
 // Goal: after `kill -9` and a restart on the same port, ring requests do not wait for the failure detector.
 // Method: three processes with default names.
+
+import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
 import { expect, it } from 'vitest'
-import { freePort } from '../../../../scripts/free-port.mjs'
 import { type MessengerOptions, startMessenger } from '../src/messengers.ts'
 
 it.each(['udp', 'tcp'] as const)('a restart under a new name ends the old one at once, over %s', async (transport) => {

@@ -1,7 +1,8 @@
 // Goal: examples/replicated-store loses no write and returns no stale value while it scales, deploys and crashes.
 // Method: real processes under continuous calls, with a ledger outside them.
+
+import { isFull } from '@hearsay/vitest-config/runs'
 import { expect, it } from 'vitest'
-import { isFull } from '../../../../vitest.runs.ts'
 import { Ledger } from '../src/replicated-store/ledger.ts'
 import { type Report, Servers } from '../src/replicated-store/servers.ts'
 

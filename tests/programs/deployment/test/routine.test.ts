@@ -1,6 +1,7 @@
 // Goal: routine operation logs no loss. Method: real processes on loopback.
+
+import { freeRange } from '@hearsay/test-kit/processes/ports.ts'
 import { expect, it, vi } from 'vitest'
-import { freeRange } from '../../../kit/processes/ports.ts'
 import { type Messenger, startMessenger } from '../src/messengers.ts'
 
 /** Sends, writes and leaves. Resolves with the warnings and gaps of the process. */

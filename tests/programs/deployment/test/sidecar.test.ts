@@ -1,7 +1,8 @@
 // Goal: leaving loses nothing silently when the network in front of a process stops or is slow. Method: real processes,
 // each of which is reached through a proxy on loopback.
+
+import { freeRange } from '@hearsay/test-kit/processes/ports.ts'
 import { expect, it, vi } from 'vitest'
-import { freeRange } from '../../../kit/processes/ports.ts'
 import { Link } from '../src/link.ts'
 import { type MessengerOptions, startMessenger } from '../src/messengers.ts'
 

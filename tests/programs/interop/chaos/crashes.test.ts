@@ -2,8 +2,8 @@
 // processes and five hearsay processes with LAN tuning, in network namespaces. Each test continues with the cluster of
 // the one before.
 
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { nightlyOnly } from '../../../../vitest.runs.ts'
 import { allNames, Cluster } from '../src/chaos/cluster.ts'
 import { type Finding, jsonLine, wrongDeaths } from '../src/chaos/finding.ts'
 import { ourMember } from '../src/chaos/our-build.ts'

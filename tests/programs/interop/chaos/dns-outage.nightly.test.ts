@@ -1,10 +1,10 @@
 // Runs a node during an outage of DNS, in namespaces from which no query can escape.
 import { join } from 'node:path'
+import { run } from '@hearsay/test-kit/namespaces/tools.ts'
 import { expect, it } from 'vitest'
-import { run } from '../../../kit/namespaces/tools.ts'
 
 /** Lets Node.js 20 run TypeScript. */
-const hooks = new URL('../../../../scripts/vitest/register-hooks.mjs', import.meta.url)
+const hooks = new URL('../../../../tooling/vitest/register-hooks.mjs', import.meta.url)
 
 it('a node with a silent name server joins its IP seed, and its process exits right after leave()', async () => {
   const node = [process.execPath, '-C', '@hearsay/source', `--import=${hooks}`]

@@ -3,8 +3,8 @@
 // every snapshot of every store is checked. HEARSAY_KV_MINUTES=10 selects the long run, whose figures are in
 // tests/measurements/network-faults.md.
 
+import { announcedSeed } from '@hearsay/test-kit/chance.ts'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { announcedSeed } from '../../../kit/chance.ts'
 import type { Operation } from '../src/chaos/kv/operation.ts'
 import { longPlan, shortPlan } from '../src/chaos/kv/plan.ts'
 import { losing, reviving } from '../src/chaos/kv/plant.ts'

@@ -1,8 +1,8 @@
 // Goal: the checks of a chaos run detect violations. Method: fixed histories and counters that each violate one
 // invariant.
 
+import type { LinkCount } from '@hearsay/test-kit/namespaces/faults.ts'
 import { describe, expect, it } from 'vitest'
-import type { LinkCount } from '../../../kit/namespaces/faults.ts'
 import { differencesOf } from '../src/chaos/cluster.ts'
 import { enoughPackets, judged, outsideBand, wrongDeaths } from '../src/chaos/finding.ts'
 import { meaning, type Report } from '../src/chaos/report.ts'

@@ -1,7 +1,8 @@
 // Goal: when a member ends unexpectedly, the error says which one, and why. Method: a Go member that exits on a
 // malformed request.
+
+import { Network } from '@hearsay/test-kit/namespaces/network.ts'
 import { expect, it } from 'vitest'
-import { Network } from '../../../kit/namespaces/network.ts'
 import { ChaosMember } from '../src/chaos/member.ts'
 
 it('a request to a member that has failed rejects with its name, exit code and error output', async () => {

@@ -1,12 +1,12 @@
 // Compares the seed lookups of hearsay and real dskit, in namespaces from which no query can escape.
 import { join } from 'node:path'
+import { goBinary } from '@hearsay/test-kit/go/go-build.ts'
+import { run } from '@hearsay/test-kit/namespaces/tools.ts'
 import { beforeAll, expect, it } from 'vitest'
-import { goBinary } from '../../../kit/go/go-build.ts'
-import { run } from '../../../kit/namespaces/tools.ts'
 import { situations } from '../src/names/situations.ts'
 
 /** Lets Node.js 20 run TypeScript. */
-const hooks = new URL('../../../../scripts/vitest/register-hooks.mjs', import.meta.url)
+const hooks = new URL('../../../../tooling/vitest/register-hooks.mjs', import.meta.url)
 
 let results: Record<string, object>
 

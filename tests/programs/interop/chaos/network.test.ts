@@ -5,11 +5,11 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { onLinks } from '@hearsay/test-kit/namespaces/faults.ts'
+import { removeLeftovers } from '@hearsay/test-kit/namespaces/leftovers.ts'
+import { Network } from '@hearsay/test-kit/namespaces/network.ts'
+import { run } from '@hearsay/test-kit/namespaces/tools.ts'
 import { expect, it } from 'vitest'
-import { onLinks } from '../../../kit/namespaces/faults.ts'
-import { removeLeftovers } from '../../../kit/namespaces/leftovers.ts'
-import { Network } from '../../../kit/namespaces/network.ts'
-import { run } from '../../../kit/namespaces/tools.ts'
 
 /**
  * Number of datagrams that a port has received. Nothing listens there, so the kernel counts them on arrival even on a

@@ -3,11 +3,11 @@
 // pending. One healthy member runs a release that accepts every gossiped death, as Go members do.
 
 import { lan } from '@hearsay/membership'
+import { memberPort, Network } from '@hearsay/test-kit/namespaces/network.ts'
+import { run } from '@hearsay/test-kit/namespaces/tools.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
+import { RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it } from 'vitest'
-import { memberPort, Network } from '../../../kit/namespaces/network.ts'
-import { run } from '../../../kit/namespaces/tools.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
-import { RELEASE } from '../../../kit/releases.ts'
 import { NodeProcess } from '../src/nodes/node-process.ts'
 import { detection } from '../src/patience.ts'
 

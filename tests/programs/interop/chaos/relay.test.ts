@@ -2,11 +2,11 @@
 // when it heals. Method: four nodes in network namespaces, whose bridge drops the traffic of one pair. One
 // candidate for a relay is a release without relaying.
 
+import { type Fault, links, onLinks } from '@hearsay/test-kit/namespaces/faults.ts'
+import { memberPort, Network } from '@hearsay/test-kit/namespaces/network.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
+import { RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it } from 'vitest'
-import { type Fault, links, onLinks } from '../../../kit/namespaces/faults.ts'
-import { memberPort, Network } from '../../../kit/namespaces/network.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
-import { RELEASE } from '../../../kit/releases.ts'
 import type { Version } from '../src/nodes/build.ts'
 import { NodeProcess, type ProcessOptions } from '../src/nodes/node-process.ts'
 

@@ -1,11 +1,11 @@
 // Compares the search order of hearsay and real glibc, in namespaces from which no query can escape.
 import { join } from 'node:path'
+import { run } from '@hearsay/test-kit/namespaces/tools.ts'
 import { beforeAll, expect, it } from 'vitest'
-import { run } from '../../../kit/namespaces/tools.ts'
 import { variablesCases } from '../src/names/variables.ts'
 
 /** Lets Node.js 20 run TypeScript. */
-const hooks = new URL('../../../../scripts/vitest/register-hooks.mjs', import.meta.url)
+const hooks = new URL('../../../../tooling/vitest/register-hooks.mjs', import.meta.url)
 
 let results: { glibc: string[]; hearsay: string[] }[]
 

@@ -1,9 +1,10 @@
 // Goal: a load balancer's address that is also configured on the host, as for direct server return, is reported.
 // Method: a node in a network namespace whose loopback interface has the seed's address.
+
+import { Network } from '@hearsay/test-kit/namespaces/network.ts'
+import { run } from '@hearsay/test-kit/namespaces/tools.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { expect, it } from 'vitest'
-import { Network } from '../../../kit/namespaces/network.ts'
-import { run } from '../../../kit/namespaces/tools.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { NodeProcess } from '../src/nodes/node-process.ts'
 
 it('a seed address on the loopback interface passes requireJoin, but warns at the start, and not of a loss', async () => {

@@ -1,12 +1,12 @@
 // Goal: a program that the options do not admit reads and writes nothing, and a running cluster of the release adopts
 // the options without harm. Method: nodes in network namespaces. Documentation addresses stand for public ones.
 
+import { memberPort, Network, trustedNetwork } from '@hearsay/test-kit/namespaces/network.ts'
+import { run } from '@hearsay/test-kit/namespaces/tools.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
+import { RELEASE } from '@hearsay/test-kit/releases.ts'
+import { authority } from '@hearsay/transport/test/certificates.ts'
 import { describe, expect, it } from 'vitest'
-import { authority } from '../../../../packages/transport/test/certificates.ts'
-import { memberPort, Network, trustedNetwork } from '../../../kit/namespaces/network.ts'
-import { run } from '../../../kit/namespaces/tools.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
-import { RELEASE } from '../../../kit/releases.ts'
 import type { Version } from '../src/nodes/build.ts'
 import { NodeProcess, type ProcessOptions } from '../src/nodes/node-process.ts'
 

@@ -2,10 +2,10 @@
 // fix; when TCP is only slow, calls wait. Method: connected nodes in network namespaces; then TCP to and from one of
 // them is dropped, or its uplink is limited.
 import { setTimeout as sleep } from 'node:timers/promises'
+import { links, onLinks } from '@hearsay/test-kit/namespaces/faults.ts'
+import { Network } from '@hearsay/test-kit/namespaces/network.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { expect, it } from 'vitest'
-import { links, onLinks } from '../../../kit/namespaces/faults.ts'
-import { Network } from '../../../kit/namespaces/network.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { NodeProcess } from '../src/nodes/node-process.ts'
 
 it.concurrent('a member whose TCP traffic is dropped receives changes by gossip, and the problem is logged', async () => {

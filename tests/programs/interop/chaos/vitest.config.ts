@@ -1,5 +1,5 @@
+import { nativeSources, shared, usual } from '@hearsay/vitest-config'
 import { defineConfig } from 'vitest/config'
-import { nativeSources, shared, usual } from '../../../../vitest.shared.ts'
 
 // The chaos suite is a separate command, because it needs root and exclusive use of the machine.
 export default defineConfig({

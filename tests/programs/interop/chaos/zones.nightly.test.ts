@@ -2,13 +2,13 @@
 // is lost or runs twice. Method: each zone is a process of default nodes in a network namespace. The test appends
 // unique entries to sharded lists through every member, and compares its ledger of the receipts with the final lists.
 import { setTimeout as sleep } from 'node:timers/promises'
+import { announcedSeed, Chance } from '@hearsay/test-kit/chance.ts'
+import { links, onLinks } from '@hearsay/test-kit/namespaces/faults.ts'
+import { memberPort, Network } from '@hearsay/test-kit/namespaces/network.ts'
+import { run } from '@hearsay/test-kit/namespaces/tools.ts'
+import { raisePriority } from '@hearsay/test-kit/processes/programs.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { beforeAll, it } from 'vitest'
-import { announcedSeed, Chance } from '../../../kit/chance.ts'
-import { links, onLinks } from '../../../kit/namespaces/faults.ts'
-import { memberPort, Network } from '../../../kit/namespaces/network.ts'
-import { run } from '../../../kit/namespaces/tools.ts'
-import { raisePriority } from '../../../kit/processes/programs.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { type Receipt, Zone } from '../src/chaos/zone.ts'
 
 const SEED = announcedSeed()

@@ -1,6 +1,6 @@
 /** Generates valid, unusual and malformed inputs. The same seed produces the same bytes. */
 
-import { Chance } from '../../../kit/chance.ts'
+import { Chance } from '@hearsay/test-kit/chance.ts'
 import { type Anatomy, dissectPacket, dissectStream } from './anatomy.ts'
 import { array, cat, type Encoded, loopback, mapped, raw, text, u16, u32, usualVersions } from './bytes.ts'
 import { unfit } from './explain.ts'

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
-import { goBinary } from '../../../kit/go/go-build.ts'
+import { goBinary } from '@hearsay/test-kit/go/go-build.ts'
 import { type Group, NAME } from './group.ts'
 import { digestText, payloadText, type Target, type Told } from './target.ts'
 

@@ -1,6 +1,6 @@
 /** Small changes of bytes, such as a defective peer or a fuzzer makes. */
 
-import type { Chance } from '../../../kit/chance.ts'
+import type { Chance } from '@hearsay/test-kit/chance.ts'
 import { cat } from './bytes.ts'
 
 type Mutation = (bytes: Uint8Array, chance: Chance, other: Uint8Array) => Uint8Array

@@ -1,6 +1,6 @@
 /** Generates field values: valid ones in every encoding that a peer must accept, and invalid ones of every kind. */
 
-import type { Chance } from '../../../kit/chance.ts'
+import type { Chance } from '@hearsay/test-kit/chance.ts'
 import {
   array,
   bin8,

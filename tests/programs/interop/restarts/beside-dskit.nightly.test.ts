@@ -6,8 +6,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { mimir } from '@hearsay/membership'
 import { PartitionState } from '@hearsay/ring'
-import { it } from 'vitest'
-import { DskitPeer } from '../../../kit/go/dskit-peer.ts'
+import { DskitPeer } from '@hearsay/test-kit/go/dskit-peer.ts'
 import {
   HOST_COUNT,
   type Member,
@@ -19,11 +18,12 @@ import {
   Steps,
   shortfalls,
   situations,
-} from '../../../kit/go/dskit-situations.ts'
-import type { GoPeer } from '../../../kit/go/go-peer.ts'
-import { onLinks } from '../../../kit/namespaces/faults.ts'
-import { memberPort, Network } from '../../../kit/namespaces/network.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
+} from '@hearsay/test-kit/go/dskit-situations.ts'
+import type { GoPeer } from '@hearsay/test-kit/go/go-peer.ts'
+import { onLinks } from '@hearsay/test-kit/namespaces/faults.ts'
+import { memberPort, Network } from '@hearsay/test-kit/namespaces/network.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
+import { it } from 'vitest'
 import { NodeProcess } from '../src/nodes/node-process.ts'
 
 /** dskit's defaults, in place of the generous timeouts of the other interop tests. */

@@ -1,5 +1,5 @@
+import { nativeSources, shared } from '@hearsay/vitest-config'
 import { defineConfig } from 'vitest/config'
-import { nativeSources, shared } from '../../../../vitest.shared.ts'
 
 // The situations need root for their networks. They mostly wait, for up to six minutes, so all run at once.
 export default defineConfig({

@@ -1,7 +1,7 @@
 /** Whether Go members and ours have the same records. */
 import type { HearsayNode } from '@hearsay/node'
-import type { MemberState } from '../../../kit/go/go-peer.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
+import type { MemberState } from '@hearsay/test-kit/go/go-peer.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import type { MemberlistPeer } from './memberlist-peer.ts'
 
 /** Expected status of each member by name, and optionally its address. */

@@ -2,10 +2,10 @@
  * Installs and builds the suites' programs before the first test, so that parallel suites do not each repeat the work.
  */
 
-import { requirePrograms } from '../../../../scripts/debian-packages.mjs'
-import { goBinary } from '../../../kit/go/go-build.ts'
-import { consulProgram } from '../../../kit/servers/consul-program.ts'
-import { etcdProgram } from '../../../kit/servers/etcd.ts'
+import { goBinary } from '@hearsay/test-kit/go/go-build.ts'
+import { requirePrograms } from '@hearsay/test-kit/processes/debian-packages.mjs'
+import { consulProgram } from '@hearsay/test-kit/servers/consul-program.ts'
+import { etcdProgram } from '@hearsay/test-kit/servers/etcd.ts'
 import { goMemberBinary } from './differential/go-member-binary.ts'
 import { buildMemberlistPeers } from './memberlist-peer.ts'
 

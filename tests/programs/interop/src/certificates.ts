@@ -2,9 +2,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { DskitFlags } from '@hearsay/test-kit/go/dskit-peer.ts'
 import type { TlsOptions } from '@hearsay/transport'
-import { type Authority, authority, type CertificateWish } from '../../../../packages/transport/test/certificates.ts'
-import type { DskitFlags } from '../../../kit/go/dskit-peer.ts'
+import { type Authority, authority, type CertificateWish } from '@hearsay/transport/test/certificates.ts'
 
 /** The files of one member. Disposing of it removes them. */
 export interface MemberFiles {

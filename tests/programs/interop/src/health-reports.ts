@@ -1,6 +1,6 @@
 /** Collects what each command, page and API route reports about the rings of one cluster, in comparable form. */
 import type { Finding, FindingJson, LookupJson, OverviewJson, RingJson, RingSummaryJson } from '@hearsay/admin/internal'
-import { fetchApi } from '../../../kit/processes/http-api.ts'
+import { fetchApi } from '@hearsay/test-kit/processes/http-api.ts'
 import { hearsay } from './hearsay-command.ts'
 
 /** The IDs of the unhealthy instances, by ring key. */

@@ -6,8 +6,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { PATIENCE_MS, waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { build } from 'esbuild'
-import { PATIENCE_MS, waitFor } from '../../../kit/processes/wait-for.ts'
 
 const sources = join(import.meta.dirname, '../../../../examples/ingesters/src')
 /** Below the ephemeral range, so that no outgoing connection takes it while a process restarts. */

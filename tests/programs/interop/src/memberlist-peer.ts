@@ -1,6 +1,6 @@
 /** A real member of hashicorp/memberlist, v0.7.0 unless another version is asked for. */
-import { type GoBuildOptions, goBinary } from '../../../kit/go/go-build.ts'
-import { GoPeer, type MemberState } from '../../../kit/go/go-peer.ts'
+import { type GoBuildOptions, goBinary } from '@hearsay/test-kit/go/go-build.ts'
+import { GoPeer, type MemberState } from '@hearsay/test-kit/go/go-peer.ts'
 import { goProbes, seldom } from './patience.ts'
 
 /**

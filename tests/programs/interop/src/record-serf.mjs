@@ -3,6 +3,6 @@
 // between runs, so review the diff.
 
 import { join } from 'node:path'
-import { runProgram } from '../../../kit/processes/typescript.mjs'
+import { runProgram } from '@hearsay/test-kit/processes/typescript.mjs'
 
 await runProgram(join(import.meta.dirname, 'agents/record-serf.ts'))

@@ -21,7 +21,7 @@ import {
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { go, libraryCopy } from '../../../../scripts/go-library.mjs'
+import { go, libraryCopy } from '@hearsay/test-kit/go/go-library.mjs'
 
 const interop = join(dirname(fileURLToPath(import.meta.url)), '..')
 const recorder = join(interop, 'go', 'vector-recorder')

@@ -8,9 +8,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Admin, createAdmin } from '@hearsay/admin'
 import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
-import { requirePrograms } from '../../../../scripts/debian-packages.mjs'
-import { hostAddress } from '../../../kit/simulation/hosts.ts'
-import { Simulation } from '../../../kit/simulation/simulation.ts'
+import { requirePrograms } from '@hearsay/test-kit/processes/debian-packages.mjs'
+import { hostAddress } from '@hearsay/test-kit/simulation/hosts.ts'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
 
 const SCRAPE_SECONDS = 15
 const JOB = 'cluster'

@@ -4,7 +4,7 @@
  */
 import type { RingDesc } from '@hearsay/ring'
 import { ringDesc } from '@hearsay/ring'
-import { GoPeer } from '../../../kit/go/go-peer.ts'
+import { GoPeer } from '@hearsay/test-kit/go/go-peer.ts'
 
 /** How dskit reads an instance ring. */
 export interface OracleRingOptions {

@@ -3,9 +3,9 @@
 import { parseConfig, problemLines } from '@hearsay/config'
 import { type Daemon, runDaemon } from '@hearsay/daemon'
 import { InstanceDesc, InstanceState, Ring, type RingOptions, type RingStore, ringDesc } from '@hearsay/ring'
+import { fetchApi } from '@hearsay/test-kit/processes/http-api.ts'
+import runFolder from '@hearsay/test-kit/processes/run-folder.ts'
 import { afterAll, beforeAll, onTestFinished } from 'vitest'
-import { fetchApi } from '../../../kit/processes/http-api.ts'
-import runFolder from '../../../kit/processes/run-folder.ts'
 
 export const KEY = 'collectors/ring'
 

@@ -1,7 +1,7 @@
 /** A live cluster of Go members and ours whose settings are changed by restarting one member after the other. */
 import type { HearsayNode, NodeOptions } from '@hearsay/node'
-import { freePort } from '../../../../scripts/free-port.mjs'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
+import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { MemberlistPeer, type MemberlistPeerOptions } from './memberlist-peer.ts'
 import { aliveIn, type Heard, hearing, ourNode } from './our-node.ts'
 

@@ -1,7 +1,7 @@
 /** A cluster of two Go and two hearsay members, with checks of each membership feature from every member's side. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { HearsayNode, NodeOptions } from '@hearsay/node'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { MemberlistPeer, type MemberlistPeerOptions } from './memberlist-peer.ts'
 import { aliveIn, type Heard, hearing, metaOf, ourNode, statusOf } from './our-node.ts'
 import { goProbes, often } from './patience.ts'

@@ -1,6 +1,6 @@
 /** Numbered messages between all members of a cluster, without pause. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import type { Scene } from './scene.ts'
 
 /** A member that sends and receives test messages. */

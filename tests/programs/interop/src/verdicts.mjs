@@ -13,7 +13,7 @@
 
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { runProgram } from '../../../kit/processes/typescript.mjs'
+import { runProgram } from '@hearsay/test-kit/processes/typescript.mjs'
 
 if (spawnSync('go', ['version']).error) {
   console.error('verdicts.mjs needs Go 1.25 or newer on the PATH')

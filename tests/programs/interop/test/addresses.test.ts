@@ -2,9 +2,9 @@
 // names, checked from both sides and from a third Go member that learned of them through hearsay.
 
 import { networkInterfaces } from 'node:os'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { udpTcpTransport } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { aliveIn, hearing, metaOf, ourNode, statusOf } from '../src/our-node.ts'
 import { goProbes, often } from '../src/patience.ts'

@@ -2,12 +2,12 @@
 // with TLS. The transports of one pair refuse to dial each other.
 import { createAdmin } from '@hearsay/admin'
 import type { OverviewJson } from '@hearsay/admin/internal'
+import { verdict } from '@hearsay/admin/page/verdict.ts'
 import { createNode } from '@hearsay/node'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { type TlsOptions, tcpTransport } from '@hearsay/transport'
+import { authority } from '@hearsay/transport/test/certificates.ts'
 import { expect, it, type TestContext } from 'vitest'
-import { verdict } from '../../../../packages/admin/page/verdict.ts'
-import { authority } from '../../../../packages/transport/test/certificates.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { hearsay } from '../src/hearsay-command.ts'
 import { withPatience } from '../src/patience.ts'
 

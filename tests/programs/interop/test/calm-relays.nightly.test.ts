@@ -4,9 +4,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { lan, Memberlist, type Policy, type Tuning } from '@hearsay/membership'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { udpTcpTransport } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { agreed } from '../src/agreement.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { ourNode } from '../src/our-node.ts'

@@ -2,8 +2,8 @@
 // minute, but a running member's name cannot be stolen. Method: v0.7.0 members, and a hearsay member that stops without
 // leaving and restarts.
 import { setTimeout as sleep } from 'node:timers/promises'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { expect, it } from 'vitest'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { agreed } from '../src/agreement.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { hearing, ourNode } from '../src/our-node.ts'

@@ -2,10 +2,10 @@
 // label treats a stream that closes without data as foreign. Method: a real v0.7.0 member whose packets are delayed
 // until hearsay dials it.
 
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import type { Address, DialOptions, Listening, TransportHandler, TransportStream } from '@hearsay/transport'
 import { udpTcpTransport } from '@hearsay/transport'
 import { expect, it } from 'vitest'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { ourNode } from '../src/our-node.ts'
 import { TappedTransport } from '../src/tapped-transport.ts'

@@ -1,11 +1,11 @@
 // Goal: Go members ack a ping that requests a persistent connection like any other ping, without warnings. Method: a
 // hearsay member sends many such pings to three memberlist releases and to dskit's transport.
 import { Memberlist, mimir } from '@hearsay/membership'
+import { DskitPeer } from '@hearsay/test-kit/go/dskit-peer.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { tcpTransport, udpTcpTransport } from '@hearsay/transport'
 import { Keyring } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
-import { DskitPeer } from '../../../kit/go/dskit-peer.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 
 const bind = { bindAddress: '127.0.0.1', bindPort: 0 }

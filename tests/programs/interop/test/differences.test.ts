@@ -1,8 +1,8 @@
 // Goal: members with mismatched settings do not form a cluster, and the operator can see why. Method: a real process
 // for each mismatch. The tests check hearsay's counters and log.
 
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { describe, expect, it } from 'vitest'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { keptLog, type LogLine, ourNode, statusOf } from '../src/our-node.ts'
 

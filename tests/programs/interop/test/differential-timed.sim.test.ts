@@ -2,9 +2,10 @@
  * Runs the same script on a real memberlist member and on hearsay's state machine with the faithful policy, both on
  * virtual time with the LAN preset. The compared events must occur at the same times.
  */
+
+import { announcedSeed, Chance } from '@hearsay/test-kit/chance.ts'
+import { runs } from '@hearsay/vitest-config/runs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { runs } from '../../../../vitest.runs.ts'
-import { announcedSeed, Chance } from '../../../kit/chance.ts'
 import { playScript, playScripts } from '../src/differential/campaign.ts'
 import { GoMembers } from '../src/differential/go-member.ts'
 import { describeTimedCounts } from '../src/differential/report.ts'

@@ -2,9 +2,10 @@
  * Sends the same messages in the same order to a real memberlist member and to hearsay's state machine with the
  * faithful policy. After each step, their member tables and output must match, except for the listed differences.
  */
+
+import { announcedSeed } from '@hearsay/test-kit/chance.ts'
+import { runs } from '@hearsay/vitest-config/runs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { runs } from '../../../../vitest.runs.ts'
-import { announcedSeed } from '../../../kit/chance.ts'
 import { playSeeds, unused } from '../src/differential/campaign.ts'
 import { DEFAULT_SEEDS } from '../src/differential/command.ts'
 import type { Difference } from '../src/differential/compare.ts'

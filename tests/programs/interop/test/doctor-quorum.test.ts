@@ -2,10 +2,10 @@
 // token range of small rings, for each replication factor, zone layout and pair of instance conditions.
 
 import { evaluateRing } from '@hearsay/admin/internal'
+import { checkRings } from '@hearsay/admin/src/checks/ring-checks.ts'
 import { asUnixMs } from '@hearsay/kv'
 import { operations, type RingDesc, RingView, ringDesc } from '@hearsay/ring'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { checkRings } from '../../../../packages/admin/src/checks/ring-checks.ts'
 import { type OracleSet, RingOracle, type RingQuestion } from '../src/ring-oracle.ts'
 
 const key = 'collectors/ring'

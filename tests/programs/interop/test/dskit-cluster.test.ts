@@ -1,9 +1,9 @@
 // Goal: a member of ours joins a running dskit cluster, takes part and leaves, and no dskit member logs a warning.
 // Method: real dskit stores with a label and TLS, or with the settings that a test names.
 import { ringDesc } from '@hearsay/ring'
+import { type DskitFlags, DskitPeer } from '@hearsay/test-kit/go/dskit-peer.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { afterAll, describe, expect, it } from 'vitest'
-import { type DskitFlags, DskitPeer } from '../../../kit/go/dskit-peer.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { authorities, member } from '../src/certificates.ts'
 import { ourNode } from '../src/our-node.ts'
 

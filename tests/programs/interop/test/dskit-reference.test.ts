@@ -6,9 +6,9 @@ import { join } from 'node:path'
 import { createAdmin } from '@hearsay/admin'
 import { parseConfig } from '@hearsay/daemon'
 import type { HearsayNode } from '@hearsay/node'
+import { DskitPeer, type MetricFamily } from '@hearsay/test-kit/go/dskit-peer.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { describe, expect, it } from 'vitest'
-import { DskitPeer, type MetricFamily } from '../../../kit/go/dskit-peer.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { ourNode } from '../src/our-node.ts'
 
 /** Parses the metric families of a scrape. A histogram is listed under its base name. */

@@ -7,10 +7,10 @@ import { lan, Memberlist } from '@hearsay/membership'
 import type { HearsayNode } from '@hearsay/node'
 import { PartitionRingDesc, partitionRingDesc } from '@hearsay/ring'
 import { DELAY_TRACKER_KEY, propagationDelayTracker, replicaDesc } from '@hearsay/ring/internal'
+import { DskitPeer } from '@hearsay/test-kit/go/dskit-peer.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { tcpTransport } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
-import { DskitPeer } from '../../../kit/go/dskit-peer.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { ourNode } from '../src/our-node.ts'
 
 const types = { partitionRingDesc, replicaDesc, propagationDelayTracker } as const

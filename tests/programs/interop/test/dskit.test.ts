@@ -3,9 +3,9 @@
 
 import type { HearsayNode } from '@hearsay/node'
 import { ringDesc } from '@hearsay/ring'
+import { DskitPeer } from '@hearsay/test-kit/go/dskit-peer.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { describe, expect, it } from 'vitest'
-import { DskitPeer } from '../../../kit/go/dskit-peer.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { ourNode, statusOf } from '../src/our-node.ts'
 
 const key = 'collectors/ring'

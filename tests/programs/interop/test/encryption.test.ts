@@ -1,10 +1,10 @@
 // Goal: memberlist and hearsay members form one cluster with encryption, labels and compression. Method: two Go
 // processes and two nodes exercise every membership feature, and neither side may report a problem.
 
+import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
 import { udpTcpTransport } from '@hearsay/transport'
+import { isFull } from '@hearsay/vitest-config/runs'
 import { describe, expect, it, vi } from 'vitest'
-import { freePort } from '../../../../scripts/free-port.mjs'
-import { isFull } from '../../../../vitest.runs.ts'
 import type { MemberlistVersion } from '../src/memberlist-peer.ts'
 import { Scene, type SceneOptions } from '../src/scene.ts'
 import { TappedTransport } from '../src/tapped-transport.ts'

@@ -2,9 +2,9 @@
 // members simultaneously send equal bursts to one Go member each. One of them sends a single packet per round, as Go
 // does.
 import { lan, Memberlist } from '@hearsay/membership'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { udpTcpTransport } from '@hearsay/transport'
 import { expect, it } from 'vitest'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { TappedTransport } from '../src/tapped-transport.ts'
 

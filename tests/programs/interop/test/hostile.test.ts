@@ -3,9 +3,9 @@
 // Inputs that crash Go are sent only to hearsay.
 
 import { readFileSync } from 'node:fs'
+import { announcedSeed } from '@hearsay/test-kit/chance.ts'
+import { runs } from '@hearsay/vitest-config/runs'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../../vitest.runs.ts'
-import { announcedSeed } from '../../../kit/chance.ts'
 import { DEFAULT_PACKETS, DEFAULT_STREAMS, describeProblem, describeSurprise, PAGE } from '../hostile/command.ts'
 import { corpus, corpusGroups } from '../hostile/corpus.ts'
 import { rows, unplayed } from '../hostile/rows/index.ts'

@@ -4,10 +4,10 @@
 import { randomBytes } from 'node:crypto'
 import { appendFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { DskitPeer } from '@hearsay/test-kit/go/dskit-peer.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { expect, it } from 'vitest'
-import { nightlyOnly } from '../../../../vitest.runs.ts'
-import { DskitPeer } from '../../../kit/go/dskit-peer.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { Deployment, Ledger } from '../src/ingesters-example.ts'
 
 const first = ['ingester-a-1', 'ingester-b-1', 'ingester-c-1']

@@ -4,8 +4,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { encodeText } from '@hearsay/encoding'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { expect, it } from 'vitest'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { Alertmanager } from '../src/agents/alertmanager.ts'
 import { SerfAgent } from '../src/agents/serf-agent.ts'
 import { keptLog, ourNode } from '../src/our-node.ts'

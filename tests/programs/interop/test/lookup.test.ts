@@ -3,12 +3,12 @@
 
 import { createAdmin } from '@hearsay/admin'
 import { type LookupJson, serveHttp } from '@hearsay/admin/internal'
+import { lookupKey } from '@hearsay/admin/src/api/lookup-key.ts'
 import { createNode } from '@hearsay/node'
+import { DskitPeer } from '@hearsay/test-kit/go/dskit-peer.ts'
+import { apiToken, TOKEN_FILE } from '@hearsay/test-kit/processes/http-api.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { lookupKey } from '../../../../packages/admin/src/api/lookup-key.ts'
-import { DskitPeer } from '../../../kit/go/dskit-peer.ts'
-import { apiToken, TOKEN_FILE } from '../../../kit/processes/http-api.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { type CommandResult, hearsay } from '../src/hearsay-command.ts'
 import { RingOracle } from '../src/ring-oracle.ts'
 

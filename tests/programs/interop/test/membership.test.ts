@@ -1,10 +1,10 @@
 // Goal: memberlist and hearsay members form one cluster. Method: v0.7.0 processes on loopback. Each behaviour is
 // checked from both sides, for each configurable packet format.
 
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { udpTcpTransport } from '@hearsay/transport'
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { describe, expect, it } from 'vitest'
-import { nightlyOnly } from '../../../../vitest.runs.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { metaOf, ourNode, statusOf } from '../src/our-node.ts'
 import { detection, goProbes, often } from '../src/patience.ts'

@@ -2,10 +2,10 @@
 // two Go processes and two nodes with each step's settings, during which old and new settings coexist.
 
 import { lan, Memberlist } from '@hearsay/membership'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { udpTcpTransport } from '@hearsay/transport'
 import { Keyring } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { ourNode } from '../src/our-node.ts'
 import { RollingCluster, type Settings } from '../src/rolling.ts'

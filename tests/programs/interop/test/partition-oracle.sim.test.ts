@@ -1,8 +1,8 @@
 // Goal: hearsay's partition rings and tokens match dskit's. Method: the pinned library and hearsay run the same queries
 // on the same random rings. RING_ORACLE_CASES=1000000 runs more cases, and HEARSAY_TEST_SEED=7 selects different ones.
 import { formatTokensFile, parseTokensFile } from '@hearsay/ring/internal'
+import { Chance } from '@hearsay/test-kit/chance.ts'
 import { describe, expect, it } from 'vitest'
-import { Chance } from '../../../kit/chance.ts'
 import { casesTimes, firstSeed, PATIENCE_MS, startedOracle } from '../src/rings/oracle-run.ts'
 import { askAboutPartitions, mergePartitionsAlike } from '../src/rings/partition-campaign.ts'
 import { generateAlike } from '../src/rings/token-lists.ts'

@@ -2,9 +2,9 @@
 // remaining lifecycler removes abandoned partitions. Method: a real dskit store with its lifecycler, and a hearsay
 // lifecycler.
 import { PartitionOwner } from '@hearsay/ring'
+import { DskitPeer } from '@hearsay/test-kit/go/dskit-peer.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { expect, it } from 'vitest'
-import { DskitPeer } from '../../../kit/go/dskit-peer.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { ourNode } from '../src/our-node.ts'
 
 const key = 'collectors/ingester-partitions'

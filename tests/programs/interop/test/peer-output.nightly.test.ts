@@ -1,7 +1,8 @@
 // Goal: a test process that is slow to read a Go peer's events does not slow the peer down. Otherwise memberlist's
 // queue of 1,024 messages overflows, and other tests blame hearsay for the warning.
+
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { expect, it } from 'vitest'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 
 const BROADCASTS = 3000

@@ -4,8 +4,8 @@ import { execFileSync } from 'node:child_process'
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { requirePrograms } from '@hearsay/test-kit/processes/debian-packages.mjs'
 import { expect, it } from 'vitest'
-import { requirePrograms } from '../../../../scripts/debian-packages.mjs'
 
 it('the Prometheus configuration in the manual is valid, and loads the alert rules', () => {
   requirePrograms({ promtool: 'prometheus' })

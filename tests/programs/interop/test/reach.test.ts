@@ -3,9 +3,9 @@
 
 import { createHash } from 'node:crypto'
 import { observe } from '@hearsay/node'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { udpTcpTransport } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { hearing, ourNode, statusOf } from '../src/our-node.ts'
 import { detection, goProbes } from '../src/patience.ts'

@@ -1,8 +1,8 @@
 // Goal: current members share a store with members of the release, and relay each other's changes.
 
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
+import { RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it, onTestFinished } from 'vitest'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
-import { RELEASE } from '../../../kit/releases.ts'
 import type { Version } from '../src/nodes/build.ts'
 import { NodeProcess } from '../src/nodes/node-process.ts'
 

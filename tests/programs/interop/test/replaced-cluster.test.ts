@@ -3,9 +3,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { partitionRingDesc, ringDesc } from '@hearsay/ring'
+import { DskitPeer } from '@hearsay/test-kit/go/dskit-peer.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { it } from 'vitest'
-import { DskitPeer } from '../../../kit/go/dskit-peer.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { daemonReports } from '../src/health-reports.ts'
 import { hearsay } from '../src/hearsay-command.ts'
 import { keptLog, ourNode } from '../src/our-node.ts'

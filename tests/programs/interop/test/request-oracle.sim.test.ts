@@ -1,8 +1,9 @@
 // Goal: hearsay calls, cancels and cleans up replicas at the same times as dskit, with the same result. Method: the
 // pinned library and hearsay run the same random scenarios on virtual time. RING_ORACLE_CASES=1000000 runs more of
 // them.
+
+import { Chance } from '@hearsay/test-kit/chance.ts'
 import { expect, it } from 'vitest'
-import { Chance } from '../../../kit/chance.ts'
 import { casesTimes, firstSeed, PATIENCE_MS, startedOracle } from '../src/rings/oracle-run.ts'
 import { playAlike } from '../src/rings/request-scenes.ts'
 

@@ -1,9 +1,9 @@
 // Goal: a member that watches dskit members never merges their cluster with another, and warns when something else
 // does. Method: two unlabelled clusters of real dskit processes with short timers.
 import { setTimeout as sleep } from 'node:timers/promises'
+import { type DskitFlags, DskitPeer } from '@hearsay/test-kit/go/dskit-peer.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { expect, it } from 'vitest'
-import { type DskitFlags, DskitPeer } from '../../../kit/go/dskit-peer.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { aliveIn, keptLog, ourNode, statusOf } from '../src/our-node.ts'
 
 const key = 'collectors/ring'

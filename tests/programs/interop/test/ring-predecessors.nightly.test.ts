@@ -1,9 +1,10 @@
 // Goal: after `kill -9` and a restart under the default name, the ring has the same tokens and no dead entry, for
 // hearsay and for dskit. Method: a process is killed twice and restarted on its port.
+
+import { DskitPeer } from '@hearsay/test-kit/go/dskit-peer.ts'
+import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { expect, it, onTestFinished } from 'vitest'
-import { freePort } from '../../../../scripts/free-port.mjs'
-import { DskitPeer } from '../../../kit/go/dskit-peer.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { NodeProcess, type ProcessOptions } from '../src/nodes/node-process.ts'
 import { ourNode } from '../src/our-node.ts'
 

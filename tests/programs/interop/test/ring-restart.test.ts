@@ -3,10 +3,10 @@
 // ring client continuously look up random keys.
 
 import type { HearsayNode } from '@hearsay/node'
+import { announcedSeed, Chance } from '@hearsay/test-kit/chance.ts'
+import { DskitPeer } from '@hearsay/test-kit/go/dskit-peer.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { expect, it } from 'vitest'
-import { announcedSeed, Chance } from '../../../kit/chance.ts'
-import { DskitPeer } from '../../../kit/go/dskit-peer.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { ourNode } from '../src/our-node.ts'
 
 const key = 'collectors/ring'

@@ -2,8 +2,8 @@
 // exchange numbered messages while the key is added, activated and removed on one member at a time.
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { describe, expect, it } from 'vitest'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { ourNode } from '../src/our-node.ts'
 import { Scene } from '../src/scene.ts'

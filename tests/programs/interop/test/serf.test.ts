@@ -3,8 +3,8 @@
 
 import { encodeText } from '@hearsay/encoding'
 import type { NodeOptions } from '@hearsay/node'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { describe, expect, it } from 'vitest'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { SerfAgent } from '../src/agents/serf-agent.ts'
 import { ourNode, statusOf } from '../src/our-node.ts'
 

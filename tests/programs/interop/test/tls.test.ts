@@ -2,11 +2,11 @@
 // stores with dskit's TLS flags, and hearsay nodes with certificates from the same and from foreign authorities.
 
 import type { HearsayNode, NodeOptions } from '@hearsay/node'
+import { DskitPeer } from '@hearsay/test-kit/go/dskit-peer.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { tcpTransport } from '@hearsay/transport'
+import { authority } from '@hearsay/transport/test/certificates.ts'
 import { afterAll, describe, expect, it } from 'vitest'
-import { authority } from '../../../../packages/transport/test/certificates.ts'
-import { DskitPeer } from '../../../kit/go/dskit-peer.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { authorities, member, nameless } from '../src/certificates.ts'
 import { aliveIn, keptLog, type LogLine, ourNode, statusOf } from '../src/our-node.ts'
 

@@ -2,9 +2,9 @@
 // Method: two nodes and a real member of memberlist, or of dskit with zone-aware routing, which parses every member's
 // metadata.
 import type { NodeOptions } from '@hearsay/node'
+import { DskitPeer } from '@hearsay/test-kit/go/dskit-peer.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { expect, it } from 'vitest'
-import { DskitPeer } from '../../../kit/go/dskit-peer.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { aliveIn, ourNode } from '../src/our-node.ts'
 

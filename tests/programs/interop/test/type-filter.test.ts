@@ -3,10 +3,10 @@
 import { lastWriterMap, register } from '@hearsay/kv'
 import type { HearsayNode } from '@hearsay/node'
 import { ringDesc } from '@hearsay/ring'
+import { DskitPeer } from '@hearsay/test-kit/go/dskit-peer.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
+import { RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it } from 'vitest'
-import { DskitPeer } from '../../../kit/go/dskit-peer.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
-import { RELEASE } from '../../../kit/releases.ts'
 import { NodeProcess } from '../src/nodes/node-process.ts'
 import { ourNode } from '../src/our-node.ts'
 

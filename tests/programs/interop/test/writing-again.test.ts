@@ -4,9 +4,9 @@
 import { lastWriterMap } from '@hearsay/kv'
 import type { HearsayNode } from '@hearsay/node'
 import { ringDesc } from '@hearsay/ring'
+import { DskitPeer } from '@hearsay/test-kit/go/dskit-peer.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { expect, it } from 'vitest'
-import { DskitPeer } from '../../../kit/go/dskit-peer.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { ourNode } from '../src/our-node.ts'
 
 const KEY = 'flags'

@@ -2,8 +2,8 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { join } from 'node:path'
-import { bundleReleased } from '../../../kit/releases.ts'
-import { grouped, table } from '../../../kit/reports/table.ts'
+import { bundleReleased } from '@hearsay/test-kit/releases.ts'
+import { grouped, table } from '@hearsay/test-kit/reports/table.ts'
 
 const PAGE = 'tests/measurements/sizing.md'
 const BASELINE = '459834f2'

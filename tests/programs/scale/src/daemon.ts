@@ -1,6 +1,6 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
-import { TOKEN_FILE } from '../../../kit/processes/http-api.ts'
+import { TOKEN_FILE } from '@hearsay/test-kit/processes/http-api.ts'
 
 /** A running `hearsayd` process. */
 export interface Daemon {

@@ -3,8 +3,8 @@ import { execFile } from 'node:child_process'
 import { randomInt } from 'node:crypto'
 import { cpus, loadavg } from 'node:os'
 import { parseArgs, promisify } from 'node:util'
-import { DskitPeer } from '../../../kit/go/dskit-peer.ts'
-import { waitFor } from '../../../kit/processes/wait-for.ts'
+import { DskitPeer } from '@hearsay/test-kit/go/dskit-peer.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 
 const RING = 'collectors/ring'
 /** Tokens of an ingester in Mimir's Helm chart. */

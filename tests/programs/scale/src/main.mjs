@@ -14,7 +14,7 @@ import { build } from 'esbuild'
 
 // The doctor test runs from source, because it locates the Go peers relative to their module's path.
 if (process.argv[2] === 'doctor') {
-  const { runProgram } = await import('../../../kit/processes/typescript.mjs')
+  const { runProgram } = await import('@hearsay/test-kit/processes/typescript.mjs')
   await runProgram(join(import.meta.dirname, 'doctor.ts'))
 }
 

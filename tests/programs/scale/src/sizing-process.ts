@@ -1,9 +1,9 @@
 /** Takes a simulated cluster from its cold start to a crash, checks each phase, and reports its cost. */
 import { setFlagsFromString } from 'node:v8'
 import { defineKey, type HearsayNode } from '@hearsay/node'
-import { ByteCounter } from '../../../kit/simulation/byte-counter.ts'
-import { codeLogger } from '../../../kit/simulation/loggers.ts'
-import { Simulation } from '../../../kit/simulation/simulation.ts'
+import { ByteCounter } from '@hearsay/test-kit/simulation/byte-counter.ts'
+import { codeLogger } from '@hearsay/test-kit/simulation/loggers.ts'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
 import { isFormed, loadService, RING, START_SPREAD_MS } from './service.ts'
 
 export interface SizingOrders {

@@ -1,7 +1,7 @@
 /** Measures what whole default nodes cost on virtual time. */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
-import { figure, grouped, table } from '../../../kit/reports/table.ts'
+import { figure, grouped, table } from '@hearsay/test-kit/reports/table.ts'
 import { built, compare, recordedRows, report } from './comparison.ts'
 import type { Cost, SizingOrders } from './sizing-process.ts'
 

@@ -1,6 +1,6 @@
 /** Generates HTTP load on a daemon: viewers of its live page, and API clients. */
 import { Agent, get, type IncomingMessage, type RequestOptions } from 'node:http'
-import { apiToken } from '../../../kit/processes/http-api.ts'
+import { apiToken } from '@hearsay/test-kit/processes/http-api.ts'
 
 /** The paths that API clients request in rotation, typical of pages, scrapers and scripts. */
 const PATHS = ['/api/v1/members', '/api/v1/kv', '/api/v1/rings', '/metrics', '/ready', '/api/v1/kv/scale%2Fvalues']

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { apiToken, TOKEN_FILE } from '../../../kit/processes/http-api.ts'
+import { apiToken, TOKEN_FILE } from '@hearsay/test-kit/processes/http-api.ts'
 
 /**
  * How long members may take to agree after a change. No longer than the push/pull interval, so that repair cannot stand

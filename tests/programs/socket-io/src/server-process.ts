@@ -2,9 +2,9 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
+import { temporaryFolder } from '@hearsay/test-kit/processes/programs.ts'
+import { COMMITS, checkoutRoot, packagesAt, type Release } from '@hearsay/test-kit/releases.ts'
 import { build, type Plugin } from 'esbuild'
-import { temporaryFolder } from '../../../kit/processes/programs.ts'
-import { COMMITS, checkoutRoot, packagesAt, type Release } from '../../../kit/releases.ts'
 import type { Settings } from './backends.ts'
 import type { Commands } from './program.ts'
 
@@ -34,7 +34,7 @@ async function bundle(version: Version): Promise<string> {
 const resolveOursIn = (resolveDir: string): Plugin => ({
   name: 'released packages',
   setup(bundler) {
-    bundler.onResolve({ filter: /^@hearsay\// }, ({ path, kind, resolveDir: from }) =>
+    bundler.onResolve({ filter: /^@hearsay\/(?!test-kit)/ }, ({ path, kind, resolveDir: from }) =>
       from === import.meta.dirname ? bundler.resolve(path, { kind, resolveDir }) : undefined,
     )
   },

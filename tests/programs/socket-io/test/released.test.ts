@@ -1,8 +1,8 @@
 // Goal: a rolling upgrade from a released adapter works. Method: one released server and two current ones, tested in
 // both directions.
 
+import { RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it } from 'vitest'
-import { RELEASE } from '../../../kit/releases.ts'
 import { flush, withHearsay } from '../src/deployment.ts'
 
 it.each([RELEASE])('every operation works between the adapter of %s and the current one', (release) =>

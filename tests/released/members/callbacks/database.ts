@@ -1,5 +1,5 @@
 /** A table on virtual time, with the switches that faults use. */
-import type { World } from '../../../../packages/simulator/src/index.ts'
+import type { World } from '@hearsay/simulator'
 
 export interface Row {
   /** The numbers of the calls that were written. */

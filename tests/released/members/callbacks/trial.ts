@@ -2,8 +2,8 @@
  * Runs one program on a current and a released host through one fault, and compares the rows with a ledger of the
  * acknowledged calls.
  */
-import * as today from '../../../../packages/sharding/src/index.ts'
-import { importReleased, RELEASE } from '../../../kit/releases.ts'
+import * as today from '@hearsay/sharding'
+import { importReleased, RELEASE } from '@hearsay/test-kit/releases.ts'
 import { MixedCluster, type Version } from '../../mixed-cluster.ts'
 import { Database } from './database.ts'
 import { FAULTS, type FaultName } from './faults.ts'

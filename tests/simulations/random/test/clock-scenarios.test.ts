@@ -1,6 +1,7 @@
 // Goal: every scripted scenario of the clock simulation satisfies its invariants.
+
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { describe, expect, it } from 'vitest'
-import { nightlyOnly } from '../../../../vitest.runs.ts'
 import { clockScenarios } from '../src/clocks/scenarios.ts'
 import { clocksTrial } from '../src/clocks/trial.ts'
 

@@ -1,6 +1,7 @@
 // Goal: regression seeds for lost writes and resurrected entries satisfy every invariant of the clock simulation.
+
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { describe, expect, it } from 'vitest'
-import { nightlyOnly } from '../../../../vitest.runs.ts'
 import { drawClocksCase } from '../src/clocks/draw.ts'
 import { clocksTrial } from '../src/clocks/trial.ts'
 

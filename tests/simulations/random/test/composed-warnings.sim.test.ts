@@ -1,9 +1,9 @@
 // Goal: beside members without messaging, a lost store is reported and a replaced crash is not. Method: virtual time.
 import { createNode, register } from '@hearsay/node'
 import { World } from '@hearsay/simulator'
+import { Hosts } from '@hearsay/test-kit/simulation/hosts.ts'
+import { advance, finish } from '@hearsay/test-kit/simulation/time.ts'
 import { describe, expect, it } from 'vitest'
-import { Hosts } from '../../../kit/simulation/hosts.ts'
-import { advance, finish } from '../../../kit/simulation/time.ts'
 import { drawComposedCase } from '../src/routine/composed-case.ts'
 import { type ClusterMember, composeMember } from '../src/routine/composed-member.ts'
 import { routineTrial } from '../src/routine/trial.ts'

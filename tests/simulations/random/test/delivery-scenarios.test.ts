@@ -1,6 +1,7 @@
 // Goal: the invariants of the delivery simulation hold in situations that random cases seldom reach.
+
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { describe, expect, it } from 'vitest'
-import { nightlyOnly } from '../../../../vitest.runs.ts'
 import type { DeliveryCase } from '../src/delivery/case.ts'
 import { deliveryTrial } from '../src/delivery/trial.ts'
 

@@ -2,10 +2,10 @@
 // finds the moment of the close, and its repetitions each add a call near that moment.
 import { MessagingCore } from '@hearsay/messaging/internal'
 import { World } from '@hearsay/simulator'
+import { varied } from '@hearsay/test-kit/simulation/seeds.ts'
+import { advance, finish, runUntil } from '@hearsay/test-kit/simulation/time.ts'
 import { Keyring } from '@hearsay/wire'
 import { expect, it } from 'vitest'
-import { varied } from '../../../kit/simulation/seeds.ts'
-import { advance, finish, runUntil } from '../../../kit/simulation/time.ts'
 import { Network, Process } from '../src/messaging/network.ts'
 
 /** docs/reference/protocol.md, "Closing". */

@@ -1,8 +1,8 @@
 // Goal: at most one process holds a lease, under any clock, network or store fault. Method: the production contender on
 // virtual time, with a model of a store and independently implemented invariants.
 
+import { runs } from '@hearsay/vitest-config/runs'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../../vitest.runs.ts'
 import { misfit } from '../src/command-line/form.ts'
 import { drawLeaseCase, leaseCaseForm } from '../src/leases/case.ts'
 import { leaseLaws, noCounts } from '../src/leases/laws.ts'

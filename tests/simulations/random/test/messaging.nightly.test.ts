@@ -2,8 +2,8 @@
 // independently implemented invariants.
 
 import { World } from '@hearsay/simulator'
+import { runs } from '@hearsay/vitest-config/runs'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../../vitest.runs.ts'
 import { misfit } from '../src/command-line/form.ts'
 import { drawMessagingCase, messagingCaseForm } from '../src/messaging/case.ts'
 import { Journal } from '../src/messaging/journal.ts'

@@ -1,9 +1,9 @@
 // Goal: this test fails at once when a mutant can no longer be made from the production code.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { checkoutRoot } from '@hearsay/test-kit/releases.ts'
 import { transform } from 'esbuild'
 import { expect, it } from 'vitest'
-import { checkoutRoot } from '../../../kit/releases.ts'
 import { mutantsByPackage, mutantsBySimulation } from '../src/mutants/catalog.ts'
 import { locate, markedSources, withSwitches } from '../src/mutants/mutant.ts'
 import { routeSwitches } from '../src/routes/switches.ts'

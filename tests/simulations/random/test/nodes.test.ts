@@ -1,8 +1,8 @@
 // Goal: `createNode` runs deterministically on simulated hosts, and the ledger detects incorrect deliveries.
 import { createNode, register } from '@hearsay/node'
 import { World } from '@hearsay/simulator'
+import { Hosts } from '@hearsay/test-kit/simulation/hosts.ts'
 import { describe, expect, it } from 'vitest'
-import { Hosts } from '../../../kit/simulation/hosts.ts'
 import type { NodesCase } from '../src/nodes/case.ts'
 import { Ledger } from '../src/nodes/ledger.ts'
 import { nodesTrial } from '../src/nodes/trial.ts'

@@ -1,6 +1,7 @@
 // Goal: every scripted scenario of the outage simulation satisfies its invariants.
+
+import { runs } from '@hearsay/vitest-config/runs'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../../vitest.runs.ts'
 import { drawOutageCase, type GeneratorName, type ScenarioName } from '../src/outages/scenarios.ts'
 import { outageTrial } from '../src/outages/trial.ts'
 

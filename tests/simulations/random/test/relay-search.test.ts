@@ -1,8 +1,8 @@
 // Goal: searching for a relay costs nothing when no link is broken.
 // Method: the same simulated cluster with and without the policy switch.
 import { Cluster } from '@hearsay/simulator'
+import { nightlyOnly, runs } from '@hearsay/vitest-config/runs'
 import { describe, expect, it } from 'vitest'
-import { nightlyOnly, runs } from '../../../../vitest.runs.ts'
 
 const seeds = Array.from({ length: runs(10, 1) }, (_, index) => Number(process.env.HEARSAY_TEST_SEED) + index)
 const IDLE_MS = 3000

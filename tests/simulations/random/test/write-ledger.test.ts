@@ -1,7 +1,7 @@
 // Goal: the ledger of writes judges a leave in both directions. Method: members whose stores and leaves are scripted.
 import { World } from '@hearsay/simulator'
+import { Hosts } from '@hearsay/test-kit/simulation/hosts.ts'
 import { describe, expect, it } from 'vitest'
-import { Hosts } from '../../../kit/simulation/hosts.ts'
 import { Journal } from '../src/harness/journal.ts'
 import { type SafetyInvariant, WriteLedger, type Writer } from '../src/harness/write-ledger.ts'
 

@@ -1,15 +1,15 @@
 // Goal: packages that do not import each other agree on the interfaces between them.
 // Method: `npm run typecheck` compiles this file. A cast or an optional member would otherwise hide a rename.
 
+import type { AdminNode, AdminNodeMetrics, MessagingCounters } from '@hearsay/admin/src/admin-node.ts'
 import type { KvStore } from '@hearsay/kv'
+import type { KvDelegate, KvHost, KvPeers } from '@hearsay/kv/src/types/delegate.ts'
 import type { Delegate, DelegateHost, Memberlist } from '@hearsay/membership'
 import type { Messaging } from '@hearsay/messaging'
+import type { MessagingHost } from '@hearsay/messaging/src/sessions/host.ts'
 import type { HearsayNode } from '@hearsay/node'
 import type { MemberRingsOptions, RingStore } from '@hearsay/ring'
 import type { MultiRingStore } from '@hearsay/ring-stores'
-import type { AdminNode, AdminNodeMetrics, MessagingCounters } from '../../../../packages/admin/src/admin-node.ts'
-import type { KvDelegate, KvHost, KvPeers } from '../../../../packages/kv/src/types/delegate.ts'
-import type { MessagingHost } from '../../../../packages/messaging/src/sessions/host.ts'
 
 /** Compiles if `Provider` is assignable to `Port`, and also declares each of its optional members. */
 declare function provides<Port, Provider extends Port>(

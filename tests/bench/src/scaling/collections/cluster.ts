@@ -1,11 +1,11 @@
 /** Members, sharded state and leases. */
 import assert from 'node:assert/strict'
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { createLeases, memoryLeases } from '@hearsay/lease'
 import { createNode, type HearsayNode, memoryNetwork, observe, register } from '@hearsay/node'
 import { shardedState } from '@hearsay/sharding'
 import { encodePacket, Part } from '@hearsay/wire'
 import { encodeMemberTags } from '@hearsay/wire/internal'
-import { createLeases, memoryLeases } from '../../../../../packages/lease/src/index.ts'
 import { aliveOf } from '../../inputs.ts'
 import { machineOf, tell } from '../../membership/member.ts'
 import { type Collections, editedIndex, fill, firstOf, HOUR_MS, idOf, startNode, until, whole } from '../collection.ts'

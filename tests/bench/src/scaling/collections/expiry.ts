@@ -1,8 +1,8 @@
 /** Items with a TTL. The store's state machine runs on virtual time, so that no two expiries share any work. */
 import assert from 'node:assert/strict'
-import { lastWriterMap, orSet, register, type ValueType } from '../../../../../packages/kv/src/index.ts'
-import { KvMachine } from '../../../../../packages/kv/src/replica/machine.ts'
-import { asUnixMs } from '../../../../../packages/kv/src/types/system.ts'
+import { lastWriterMap, orSet, register, type ValueType } from '@hearsay/kv'
+import { KvMachine } from '@hearsay/kv/src/replica/machine.ts'
+import { asUnixMs } from '@hearsay/kv/src/types/system.ts'
 import { type Collection, type Collections, editedIndex } from '../collection.ts'
 
 const START_MS = 1_700_000_000_000

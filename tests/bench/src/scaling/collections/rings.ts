@@ -1,12 +1,12 @@
 /** Rings, their instances and their tenants. */
 import assert from 'node:assert/strict'
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { encodePair } from '@hearsay/kv/src/replica/codec.ts'
 import { defineRequest, defineRing, type HearsayNode, type Ring } from '@hearsay/node'
 import { InstanceDesc, operations, PartitionRingDesc, partitionRingDesc, RingDesc, ringDesc } from '@hearsay/ring'
-import { encodePair } from '../../../../../packages/kv/src/replica/codec.ts'
-import { InstanceState } from '../../../../../packages/ring/src/instances/instance-desc.ts'
-import { PartitionState, partition } from '../../../../../packages/ring/src/partitions/partition-ring-desc.ts'
-import { partitionTokens } from '../../../../../packages/ring/src/tokens/tokens.ts'
+import { InstanceState } from '@hearsay/ring/src/instances/instance-desc.ts'
+import { PartitionState, partition } from '@hearsay/ring/src/partitions/partition-ring-desc.ts'
+import { partitionTokens } from '@hearsay/ring/src/tokens/tokens.ts'
 import { NOW_S, ringOf } from '../../ring/rings.ts'
 import {
   type Collections,

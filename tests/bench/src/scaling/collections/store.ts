@@ -1,7 +1,7 @@
 /** The keys of the store, and what watches or waits for them. */
 import assert from 'node:assert/strict'
+import { nodeSystem } from '@hearsay/membership'
 import { type HearsayNode, lastWriterMap, register } from '@hearsay/node'
-import { nodeSystem } from '../../../../../packages/membership/src/index.ts'
 import {
   type Collection,
   type Collections,

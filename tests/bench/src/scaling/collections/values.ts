@@ -1,7 +1,7 @@
 /** The parts of one value. */
 import assert from 'node:assert/strict'
+import type { ValueType } from '@hearsay/kv'
 import { counter, type HearsayNode, lastWriterMap, orSet } from '@hearsay/node'
-import type { ValueType } from '../../../../../packages/kv/src/index.ts'
 import { type Collections, editedIndex, startPair, until, whole } from '../collection.ts'
 import { interfacesOf } from '../interfaces.ts'
 

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { createServer, type ServerResponse } from 'node:http'
 import { Agent, request as httpsRequest } from 'node:https'
 import type { AddressInfo } from 'node:net'
-import { HOST } from '../../../../kit/processes/programs.ts'
+import { HOST } from '@hearsay/test-kit/processes/programs.ts'
 import type { Kubernetes } from './kubernetes.ts'
 
 export interface KubernetesProxy {

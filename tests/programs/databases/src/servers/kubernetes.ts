@@ -3,6 +3,9 @@ import { generateKeyPairSync } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
+import { HOST, programOf, ServerProcess, temporaryFolder } from '@hearsay/test-kit/processes/programs.ts'
+import { startEtcd } from '@hearsay/test-kit/servers/etcd.ts'
 import {
   CoordinationV1Api,
   Health,
@@ -12,9 +15,6 @@ import {
   type V1Role,
   type V1RoleBinding,
 } from '@kubernetes/client-node'
-import { freePort } from '../../../../../scripts/free-port.mjs'
-import { HOST, programOf, ServerProcess, temporaryFolder } from '../../../../kit/processes/programs.ts'
-import { startEtcd } from '../../../../kit/servers/etcd.ts'
 import { sectionOf } from '../readme.ts'
 
 const READY_MS = 300_000

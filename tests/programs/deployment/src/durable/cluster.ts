@@ -1,7 +1,7 @@
 /** Hosts of durable rooms on one table. Each keeps calling every room, and all calls are recorded in a ledger. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { announcedSeed, Chance } from '../../../../kit/chance.ts'
-import { poolOf } from '../../../../kit/servers/postgres.ts'
+import { announcedSeed, Chance } from '@hearsay/test-kit/chance.ts'
+import { poolOf } from '@hearsay/test-kit/servers/postgres.ts'
 import { HostProcess } from './host-process.ts'
 import { type Call, isAcknowledgedAppend, violationsOf } from './ledger.ts'
 

@@ -1,8 +1,8 @@
 /** The parent's side of `host.ts`. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { join } from 'node:path'
+import { temporaryFolder } from '@hearsay/test-kit/processes/programs.ts'
 import { build } from 'esbuild'
-import { temporaryFolder } from '../../../../kit/processes/programs.ts'
 import type { commands, HostSettings } from './host.ts'
 
 type Commands = typeof commands

@@ -1,7 +1,7 @@
 /** A process that hosts durable rooms in PostgreSQL, and runs the commands of its parent. */
 import { createNode } from '@hearsay/node'
 import { type ShardingError, shardedState } from '@hearsay/sharding'
-import { poolOf } from '../../../../kit/servers/postgres.ts'
+import { poolOf } from '@hearsay/test-kit/servers/postgres.ts'
 import type { Outcome } from './ledger.ts'
 import { partitionableTransport } from './transport.ts'
 

@@ -1,9 +1,9 @@
 /** A transport on loopback whose links to chosen peers can be cut silently. A partition needs a cut at both ends. */
 
+import { HOST } from '@hearsay/test-kit/processes/programs.ts'
+import { type CutNetwork, startNetwork } from '@hearsay/test-kit/servers/cut-network.ts'
 import { type Transport, udpTcpTransport } from '@hearsay/transport'
 import { parseAddress } from '@hearsay/transport/internal'
-import { HOST } from '../../../../kit/processes/programs.ts'
-import { type CutNetwork, startNetwork } from '../../../../kit/servers/cut-network.ts'
 
 export interface PartitionableTransport {
   readonly transport: Transport

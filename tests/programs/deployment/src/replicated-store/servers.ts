@@ -5,9 +5,9 @@ import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { freeRange } from '@hearsay/test-kit/processes/ports.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { build } from 'esbuild'
-import { freeRange } from '../../../../kit/processes/ports.ts'
-import { waitFor } from '../../../../kit/processes/wait-for.ts'
 
 /** Maximum number of processes that one test starts. Each has its own port. */
 const MAX_SERVERS = 16

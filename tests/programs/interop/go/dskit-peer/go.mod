@@ -4,7 +4,7 @@ go 1.25.8
 
 replace hearsay.test/lines => ../lines
 
-// scripts/dskit-memberlist.mjs creates this folder.
+// tests/kit/go/dskit-memberlist.mjs creates this folder.
 replace github.com/hashicorp/memberlist => ../../bin/memberlist-6f9f62ab6f86
 
 require (

@@ -2,9 +2,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { requirePrograms } from '../../../../../scripts/debian-packages.mjs'
-import { freePort } from '../../../../../scripts/free-port.mjs'
-import { PATIENCE_MS, waitFor } from '../../../../kit/processes/wait-for.ts'
+import { requirePrograms } from '@hearsay/test-kit/processes/debian-packages.mjs'
+import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
+import { PATIENCE_MS, waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { Agent } from './agent.ts'
 
 /** Cluster status from `/api/v2/status`. */

@@ -6,8 +6,8 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { toHex } from '@hearsay/encoding'
 import { lan, Memberlist } from '@hearsay/membership'
+import { PATIENCE_MS, waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { udpTcpTransport } from '@hearsay/transport'
-import { PATIENCE_MS, waitFor } from '../../../../kit/processes/wait-for.ts'
 import { SerfAgent } from './serf-agent.ts'
 
 /** One line of the file. */

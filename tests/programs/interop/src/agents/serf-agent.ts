@@ -1,9 +1,9 @@
 /** A real Serf agent: Debian's package `serf`. */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import { requirePrograms } from '../../../../../scripts/debian-packages.mjs'
-import { freePort } from '../../../../../scripts/free-port.mjs'
-import { PATIENCE_MS, waitFor } from '../../../../kit/processes/wait-for.ts'
+import { requirePrograms } from '@hearsay/test-kit/processes/debian-packages.mjs'
+import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
+import { PATIENCE_MS, waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { Agent } from './agent.ts'
 
 const execute = promisify(execFile)

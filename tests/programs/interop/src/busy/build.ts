@@ -2,8 +2,8 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { packagesAt } from '@hearsay/test-kit/releases.ts'
 import { build } from 'esbuild'
-import { packagesAt } from '../../../../kit/releases.ts'
 
 const interop = join(import.meta.dirname, '..', '..')
 const root = join(interop, '../../..')

@@ -1,7 +1,7 @@
 /** Controls a process that runs `program.ts`. Unlike other test nodes it keeps the timeouts of its profile. */
 import { spawn } from 'node:child_process'
 import type { NodeMetrics, NodeOptions } from '@hearsay/node'
-import { GoPeer } from '../../../../kit/go/go-peer.ts'
+import { GoPeer } from '@hearsay/test-kit/go/go-peer.ts'
 import type { Program } from './build.ts'
 
 /** The metrics of a node that concern its connections, as JSON. */

@@ -1,7 +1,7 @@
 /** A cluster of five Go and five hearsay members on one network, with a record of their reports. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { MemberState } from '../../../../kit/go/go-peer.ts'
-import { memberPort, Network } from '../../../../kit/namespaces/network.ts'
+import type { MemberState } from '@hearsay/test-kit/go/go-peer.ts'
+import { memberPort, Network } from '@hearsay/test-kit/namespaces/network.ts'
 import { ChaosMember } from './member.ts'
 import type { Report } from './report.ts'
 

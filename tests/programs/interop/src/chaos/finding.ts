@@ -1,5 +1,5 @@
 /** Scenario results, computed from the members' reports and the packet counters. */
-import type { LinkCount } from '../../../../kit/namespaces/faults.ts'
+import type { LinkCount } from '@hearsay/test-kit/namespaces/faults.ts'
 import type { Report } from './report.ts'
 
 /** A report that one member considers another dead. */

@@ -2,10 +2,10 @@
 import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
-import { goBinary } from '../../../../kit/go/go-build.ts'
-import { GoPeer, type MemberState } from '../../../../kit/go/go-peer.ts'
-import { memberPort, type Network } from '../../../../kit/namespaces/network.ts'
-import { waitFor } from '../../../../kit/processes/wait-for.ts'
+import { goBinary } from '@hearsay/test-kit/go/go-build.ts'
+import { GoPeer, type MemberState } from '@hearsay/test-kit/go/go-peer.ts'
+import { memberPort, type Network } from '@hearsay/test-kit/namespaces/network.ts'
+import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { type Line, meaning, type Report } from './report.ts'
 
 /** Which implementation a member runs. */

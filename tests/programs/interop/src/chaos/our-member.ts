@@ -6,8 +6,8 @@ import { createSocket } from 'node:dgram'
 import { createInterface } from 'node:readline'
 import { parseArgs } from 'node:util'
 import { type Logger, lan, Memberlist, type Tuning } from '@hearsay/membership'
+import { trustedNetwork } from '@hearsay/test-kit/namespaces/network.ts'
 import { udpTcpTransport } from '@hearsay/transport'
-import { trustedNetwork } from '../../../../kit/namespaces/network.ts'
 
 interface Request {
   readonly id: number

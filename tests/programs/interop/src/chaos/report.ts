@@ -1,5 +1,5 @@
 /** Normalizes the events of Go and hearsay members into common reports. */
-import type { GoEvent } from '../../../../kit/go/go-peer.ts'
+import type { GoEvent } from '@hearsay/test-kit/go/go-peer.ts'
 
 /**
  * Kinds of reports. `came`: a member joined. `suspected`: the reporter's own probe failed. `heard`: a hearsay member

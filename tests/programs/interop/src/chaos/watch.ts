@@ -1,6 +1,6 @@
 /** Watches a cluster through one scenario. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Fault, LinkCount } from '../../../../kit/namespaces/faults.ts'
+import type { Fault, LinkCount } from '@hearsay/test-kit/namespaces/faults.ts'
 import type { Cluster } from './cluster.ts'
 import { type Finding, judged } from './finding.ts'
 import type { Report, ReportKind } from './report.ts'

@@ -1,8 +1,8 @@
 /** Controls the process that runs the members of one zone, in the network namespace of one bridge port. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import type { NodeOptions } from '@hearsay/node'
-import { GoPeer } from '../../../../kit/go/go-peer.ts'
-import { memberPort, type Place, trustedNetwork } from '../../../../kit/namespaces/network.ts'
+import { GoPeer } from '@hearsay/test-kit/go/go-peer.ts'
+import { memberPort, type Place, trustedNetwork } from '@hearsay/test-kit/namespaces/network.ts'
 import { ourZone } from './our-build.ts'
 
 /** The argument of the zone's program. */

@@ -1,5 +1,5 @@
 /** Generates random sequences from a seed. Few names and incarnations are used, so that every guard is reachable. */
-import { Chance } from '../../../../kit/chance.ts'
+import { Chance } from '@hearsay/test-kit/chance.ts'
 import type { MemberSettings } from './observation.ts'
 import type { Answer, Claim, Entry, Message, Sequence, Source, State, Step } from './steps.ts'
 

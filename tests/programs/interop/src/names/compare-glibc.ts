@@ -6,8 +6,8 @@ import assert from 'node:assert'
 import { execFile, execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
-import { nameResolver } from '../../../../../packages/membership/src/dns/system.ts'
-import { startNameServer } from '../../../../kit/servers/name-server.ts'
+import { nameResolver } from '@hearsay/membership/src/dns/system.ts'
+import { startNameServer } from '@hearsay/test-kit/servers/name-server.ts'
 import { variablesCases } from './variables.ts'
 
 assert.deepEqual(networkInterfaces(), {}, 'run this program with unshare --net --mount --uts')

@@ -10,7 +10,7 @@ import { createServer } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createNode } from '@hearsay/node'
-import { type Reply, startNameServer, type Zone } from '../../../../kit/servers/name-server.ts'
+import { type Reply, startNameServer, type Zone } from '@hearsay/test-kit/servers/name-server.ts'
 import { BROKEN, HOSTNAME, SERVICE, situations, TARGET } from './situations.ts'
 
 const DSKIT_TIMEOUT_MS = 60_000

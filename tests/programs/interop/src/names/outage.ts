@@ -7,7 +7,7 @@ import { execFileSync, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { networkInterfaces } from 'node:os'
 import { createNode } from '@hearsay/node'
-import { startNameServer } from '../../../../kit/servers/name-server.ts'
+import { startNameServer } from '@hearsay/test-kit/servers/name-server.ts'
 
 const options = { bindAddress: '127.0.0.1', logger: false } as const
 

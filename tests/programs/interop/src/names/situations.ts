@@ -1,5 +1,5 @@
 /** The resolver configurations and name server faults in which dskit and hearsay look for a seed. */
-import { delayed, type Question, type Reply, type Zone } from '../../../../kit/servers/name-server.ts'
+import { delayed, type Question, type Reply, type Zone } from '@hearsay/test-kit/servers/name-server.ts'
 
 /** In seeds, names and files, `@` stands for a label that is unique to one attempt. */
 export interface Situation {

@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { COMMITS, intoPlace, packagesAt, type Release } from '@hearsay/test-kit/releases.ts'
 import { build } from 'esbuild'
-import { COMMITS, intoPlace, packagesAt, type Release } from '../../../../kit/releases.ts'
 
 const interop = join(import.meta.dirname, '..', '..')
 const root = join(interop, '../../..')

@@ -1,8 +1,8 @@
 /** Runs a hearsay node in a separate process, built from the working tree or from a release. */
 import { spawn } from 'node:child_process'
 import type { NodeMetrics, NodeOptions } from '@hearsay/node'
-import { GoPeer, type MemberState } from '../../../../kit/go/go-peer.ts'
-import { memberPort, type Place, trustedNetwork } from '../../../../kit/namespaces/network.ts'
+import { GoPeer, type MemberState } from '@hearsay/test-kit/go/go-peer.ts'
+import { memberPort, type Place, trustedNetwork } from '@hearsay/test-kit/namespaces/network.ts'
 import { withPatience } from '../patience.ts'
 import { nodeProgram, type Version } from './build.ts'
 

@@ -1,7 +1,7 @@
 /** Runs random queries on random rings in both dskit and hearsay. */
 import type { UnixMs } from '@hearsay/kv'
 import { ignoreUnhealthyReplication, quorumReplication, RingView } from '@hearsay/ring'
-import { Chance } from '../../../../kit/chance.ts'
+import { Chance } from '@hearsay/test-kit/chance.ts'
 import type { RingOracle } from '../ring-oracle.ts'
 import { compare, type Tally } from './compare.ts'
 import { ourAnswer, randomQuestions } from './questions.ts'

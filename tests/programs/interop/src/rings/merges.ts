@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Merged, UnixMs } from '@hearsay/kv'
 import { InstanceDesc, InstanceState, RingDesc, ringDesc } from '@hearsay/ring'
 import { mergeRings } from '@hearsay/ring/internal'
-import { Chance } from '../../../../kit/chance.ts'
+import { Chance } from '@hearsay/test-kit/chance.ts'
 import type { RingOracle } from '../ring-oracle.ts'
 
 /** The differing results of merging the same rings in dskit and hearsay. */

@@ -1,7 +1,8 @@
 /** Shared setup of the comparisons with dskit's rings: the number of cases, the seed and the oracle process. */
+
+import { announcedSeed } from '@hearsay/test-kit/chance.ts'
+import { runs } from '@hearsay/vitest-config/runs'
 import { afterAll, beforeAll } from 'vitest'
-import { runs } from '../../../../../vitest.runs.ts'
-import { announcedSeed } from '../../../../kit/chance.ts'
 import { RingOracle } from '../ring-oracle.ts'
 
 const cases = Number(process.env.RING_ORACLE_CASES ?? runs(40_000, 10_000))

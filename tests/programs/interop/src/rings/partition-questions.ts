@@ -9,7 +9,7 @@ import {
   RingError,
   RingView,
 } from '@hearsay/ring'
-import type { Chance } from '../../../../kit/chance.ts'
+import type { Chance } from '@hearsay/test-kit/chance.ts'
 import { type RandomPartitions, recently } from './random-partitions.ts'
 
 /** A query about a partition ring. */

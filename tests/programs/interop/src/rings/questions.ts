@@ -1,7 +1,7 @@
 /** Instance ring queries and hearsay's results, in the same format as dskit's. */
 import type { UnixMs } from '@hearsay/kv'
 import { operations, type ReplicationSet, RingError, type RingView } from '@hearsay/ring'
-import type { Chance } from '../../../../kit/chance.ts'
+import type { Chance } from '@hearsay/test-kit/chance.ts'
 import type { OracleSet, RingAnswer, RingQuestion } from '../ring-oracle.ts'
 import { type RandomRing, recently } from './random-ring.ts'
 

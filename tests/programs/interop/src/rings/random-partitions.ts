@@ -8,7 +8,7 @@ import {
   RingDesc,
 } from '@hearsay/ring'
 import { OwnerState, owner, ownerName, partition, partitionTokens } from '@hearsay/ring/internal'
-import type { Chance } from '../../../../kit/chance.ts'
+import type { Chance } from '@hearsay/test-kit/chance.ts'
 
 /** A ring of partitions and one of instances. */
 export interface RandomPartitions {

@@ -3,7 +3,7 @@
  * tombstones.
  */
 import { InstanceDesc, InstanceState, RingDesc } from '@hearsay/ring'
-import type { Chance } from '../../../../kit/chance.ts'
+import type { Chance } from '@hearsay/test-kit/chance.ts'
 import type { OracleRingOptions } from '../ring-oracle.ts'
 
 /** A ring and the options for reading it. */

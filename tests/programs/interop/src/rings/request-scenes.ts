@@ -1,8 +1,8 @@
 /** Compares how dskit and hearsay call replicas that respond late, fail or ignore cancellation, on virtual time. */
 import { isDeepStrictEqual } from 'node:util'
 import { type CallContext, doBatch, doForReplicas, doUntilQuorum } from '@hearsay/ring'
-import { VirtualSystem } from '../../../../../packages/ring/test/virtual-store.ts'
-import type { Chance } from '../../../../kit/chance.ts'
+import { VirtualSystem } from '@hearsay/ring/test/virtual-store.ts'
+import type { Chance } from '@hearsay/test-kit/chance.ts'
 import type { RingOracle } from '../ring-oracle.ts'
 
 interface SceneInstance {

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { GoRandom, randomTokens, spreadMinimizingTokens } from '@hearsay/ring'
 import { reduceSeed } from '@hearsay/ring/internal'
-import type { Chance } from '../../../../kit/chance.ts'
+import type { Chance } from '@hearsay/test-kit/chance.ts'
 import type { RingOracle } from '../ring-oracle.ts'
 
 interface TokenList {

@@ -2,10 +2,10 @@
 
 import { counter, createNode, type HearsayNode } from '@hearsay/node'
 import { type Host, type HostProcess, World } from '@hearsay/simulator'
-import { Hosts } from '../../../../kit/simulation/hosts.ts'
-import { losesWrites } from '../../../../kit/simulation/leaving.ts'
-import { warningLogger } from '../../../../kit/simulation/loggers.ts'
-import { advance, finish } from '../../../../kit/simulation/time.ts'
+import { Hosts } from '@hearsay/test-kit/simulation/hosts.ts'
+import { losesWrites } from '@hearsay/test-kit/simulation/leaving.ts'
+import { warningLogger } from '@hearsay/test-kit/simulation/loggers.ts'
+import { advance, finish } from '@hearsay/test-kit/simulation/time.ts'
 import {
   type ClocksCase,
   type Edit,

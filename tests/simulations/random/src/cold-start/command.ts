@@ -1,8 +1,8 @@
 /** Cold start: whole nodes start within a second through one seed. Prints their time, bytes and connections. */
 import { parseArgs } from 'node:util'
 import { createNode, type HearsayNode } from '@hearsay/node'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
 import type { Transport } from '@hearsay/transport'
-import { Simulation } from '../../../../kit/simulation/simulation.ts'
 
 const SPREAD_MS = 1000
 /** Bytes and connections are counted at this time after the first start. */

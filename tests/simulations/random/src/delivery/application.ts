@@ -5,8 +5,8 @@
 
 import { createNode, type HearsayNode, type PresenceHandle, register } from '@hearsay/node'
 import type { Host } from '@hearsay/simulator'
-import { losesWrites } from '../../../../kit/simulation/leaving.ts'
-import { warningLogger } from '../../../../kit/simulation/loggers.ts'
+import { losesWrites } from '@hearsay/test-kit/simulation/leaving.ts'
+import { warningLogger } from '@hearsay/test-kit/simulation/loggers.ts'
 import { Workload } from '../harness/workload.ts'
 import { type Channel, type History, type Listener, type Member, topics } from './history.ts'
 

@@ -1,7 +1,7 @@
 /** One run: whole nodes execute the episodes of a case, and the recorded history is checked against the invariants. */
 
 import { type Host, World } from '@hearsay/simulator'
-import { Hosts } from '../../../../kit/simulation/hosts.ts'
+import { Hosts } from '@hearsay/test-kit/simulation/hosts.ts'
 import type { JournalResult } from '../harness/journal.ts'
 import { Application } from './application.ts'
 import { type Change, type DeliveryCase, type Episode, episodeText, type Fault } from './case.ts'

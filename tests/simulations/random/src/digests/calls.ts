@@ -6,8 +6,8 @@ import { register } from '@hearsay/kv'
 import { Messaging } from '@hearsay/messaging'
 import type { HearsayNode } from '@hearsay/node'
 import type { HostProcess } from '@hearsay/simulator'
-import { upTo } from '../../../../kit/simulation/cluster.ts'
-import { Sidecar } from '../../../../kit/simulation/sidecar.ts'
+import { upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { Sidecar } from '@hearsay/test-kit/simulation/sidecar.ts'
 import { likeGo, likeTcp, Scene } from './scene.ts'
 
 const NODES = ['a', 'b', 'c']

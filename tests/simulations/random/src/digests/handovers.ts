@@ -2,8 +2,8 @@
 import { register } from '@hearsay/kv'
 import type { HearsayNode, NodeOptions } from '@hearsay/node'
 import type { HostProcess } from '@hearsay/simulator'
-import { upTo } from '../../../../kit/simulation/cluster.ts'
-import { Sidecar } from '../../../../kit/simulation/sidecar.ts'
+import { upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { Sidecar } from '@hearsay/test-kit/simulation/sidecar.ts'
 import { likeGo, Scene } from './scene.ts'
 
 const custom = { ...register, codecId: 'test.custom' }

@@ -1,7 +1,7 @@
 /** A member returns from an old snapshot to one peer, which has kept running or has a snapshot of its own. */
 import type { ValueType } from '@hearsay/kv'
-import { decodeSnapshot, encodePair, encodeSnapshot } from '../../../../../packages/kv/src/replica/codec.ts'
-import { growOnlySet } from '../../../../../packages/kv/test/grow-only-set.ts'
+import { decodeSnapshot, encodePair, encodeSnapshot } from '@hearsay/kv/src/replica/codec.ts'
+import { growOnlySet } from '@hearsay/kv/test/grow-only-set.ts'
 import { removableSet } from './old-snapshots.ts'
 import { Scene } from './scene.ts'
 

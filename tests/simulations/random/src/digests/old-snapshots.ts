@@ -3,8 +3,8 @@
  * deletion log settles it for the built-in types.
  */
 import type { ValueType } from '@hearsay/kv'
-import { growOnlySet } from '../../../../../packages/kv/test/grow-only-set.ts'
-import { Cluster, type Member } from '../../../../kit/simulation/cluster.ts'
+import { growOnlySet } from '@hearsay/kv/test/grow-only-set.ts'
+import { Cluster, type Member } from '@hearsay/test-kit/simulation/cluster.ts'
 
 /** Its `replace` reports a removal, so its entries count as removable. */
 export const removableSet: ValueType<string[]> = {

@@ -1,11 +1,11 @@
 /** Hashes what simulated processes do, with its virtual time: packets, dials, stream bytes, and events. */
 import crypto, { createHash, type Hash } from 'node:crypto'
 import { syncBuiltinESMExports } from 'node:module'
+import { Subscribers } from '@hearsay/kv/src/store/subscribers.ts'
+import { EventListeners } from '@hearsay/membership/src/io/events.ts'
 import { Host } from '@hearsay/simulator'
 import type { Transport, TransportStream } from '@hearsay/transport'
-import { Subscribers } from '../../../../../packages/kv/src/store/subscribers.ts'
-import { EventListeners } from '../../../../../packages/membership/src/io/events.ts'
-import { freshNonce } from '../../../../../packages/wire/src/system.ts'
+import { freshNonce } from '@hearsay/wire/src/system.ts'
 import { Journal } from '../messaging/journal.ts'
 import { Network } from '../messaging/network.ts'
 

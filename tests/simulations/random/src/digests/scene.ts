@@ -4,8 +4,8 @@ import { faithful, Memberlist, type MemberlistOptions } from '@hearsay/membershi
 import { Messaging } from '@hearsay/messaging'
 import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
 import type { HostProcess } from '@hearsay/simulator'
-import { Cluster } from '../../../../kit/simulation/cluster.ts'
-import { warningLogger } from '../../../../kit/simulation/loggers.ts'
+import { Cluster } from '@hearsay/test-kit/simulation/cluster.ts'
+import { warningLogger } from '@hearsay/test-kit/simulation/loggers.ts'
 import { pick } from '../harness/pick.ts'
 
 /** The options with which a member behaves like a Go program. */

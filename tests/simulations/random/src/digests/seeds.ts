@@ -5,7 +5,7 @@
 import { register } from '@hearsay/kv'
 import type { HearsayNode } from '@hearsay/node'
 import type { HostProcess } from '@hearsay/simulator'
-import { upTo } from '../../../../kit/simulation/cluster.ts'
+import { upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import { Scene } from './scene.ts'
 
 const SIZE = 4

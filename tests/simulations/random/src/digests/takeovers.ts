@@ -2,9 +2,9 @@
 import { lan, type MemberlistOptions } from '@hearsay/membership'
 import { Messaging } from '@hearsay/messaging'
 import type { Host } from '@hearsay/simulator'
+import { upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import type { TransportHandler } from '@hearsay/transport'
 import { encodePacket, Keyring, Part, sealPacket } from '@hearsay/wire'
-import { upTo } from '../../../../kit/simulation/cluster.ts'
 import { likeGo, likeTcp, Scene } from './scene.ts'
 
 /** New traffic to this address goes to the process that listened last, and open connections stay where they are. */

@@ -1,5 +1,5 @@
 /** Crashes, leaves, partitions and short outages in clusters of several sizes, some of them with Go members. */
-import { upTo } from '../../../../kit/simulation/cluster.ts'
+import { upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import { likeGo, Scene } from './scene.ts'
 
 export async function verdictsTrial(seed: number): Promise<unknown> {

@@ -1,9 +1,9 @@
 /** The processes, network and database of one run. */
 
 import { World } from '@hearsay/simulator'
+import { Hosts, hostAddress } from '@hearsay/test-kit/simulation/hosts.ts'
+import { advance, finish, runUntil } from '@hearsay/test-kit/simulation/time.ts'
 import type { MemoryNetwork } from '@hearsay/transport'
-import { Hosts, hostAddress } from '../../../../kit/simulation/hosts.ts'
-import { advance, finish, runUntil } from '../../../../kit/simulation/time.ts'
 import { pick } from '../harness/pick.ts'
 import { Database } from './database.ts'
 import { Ledger } from './ledger.ts'

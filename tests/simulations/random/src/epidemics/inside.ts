@@ -2,6 +2,6 @@
 export {
   BroadcastQueue,
   type TransmitLimits,
-} from '../../../../../packages/membership/src/dissemination/broadcast-queue.ts'
-export { pickPeers } from '../../../../../packages/membership/src/dissemination/peer-selection.ts'
-export { PeerColumns } from '../../../../../packages/membership/src/table/member-table.ts'
+} from '@hearsay/membership/src/dissemination/broadcast-queue.ts'
+export { pickPeers } from '@hearsay/membership/src/dissemination/peer-selection.ts'
+export { PeerColumns } from '@hearsay/membership/src/table/member-table.ts'

@@ -1,6 +1,6 @@
 /** Runs an experiment from its command line, writes its page and returns an exit status. */
 
-import { figure } from '../../../../kit/reports/table.ts'
+import { figure } from '@hearsay/test-kit/reports/table.ts'
 import { type ExperimentOptions, readOptions } from './options.ts'
 import { type Evidence, holds, writeEvidence, writeFullReport } from './page.ts'
 import { subjectOf } from './subjects.ts'

@@ -1,8 +1,8 @@
 /** Renders an experiment's page, with its method and main results, and its full report, with every table and check. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Cell, Column } from '../../../../kit/reports/table.ts'
-import { table } from '../../../../kit/reports/table.ts'
+import type { Cell, Column } from '@hearsay/test-kit/reports/table.ts'
+import { table } from '@hearsay/test-kit/reports/table.ts'
 import { machineryCommit } from './commit.ts'
 import { subjectOf, subjects } from './subjects.ts'
 import { allHold, type Check, range, standing } from './verdict.ts'

@@ -1,5 +1,5 @@
 /** Checks measured figures against their tolerance bands. */
-import { figure } from '../../../../kit/reports/table.ts'
+import { figure } from '@hearsay/test-kit/reports/table.ts'
 
 /** Compares one figure of a faithful profile with a published or computed value. */
 export interface Check {

@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { checkoutRoot, git, packagesAt } from '@hearsay/test-kit/releases.ts'
 import { build, type Plugin } from 'esbuild'
-import { checkoutRoot, git, packagesAt } from '../../../../kit/releases.ts'
 import { UsageError } from '../command-line/usage-error.ts'
 
 export const commitUsage = '  --commit C    runs the packages of this commit instead of those of the checkout'
@@ -40,12 +40,15 @@ function hashOf(commit: string): string {
   }
 }
 
+/** The simulator, the helpers of tests, and private modules, which no commit exports under a stable name. */
+const OF_CHECKOUT = /^@hearsay\/(simulator|test-kit|vitest-config)\b|\.ts$/
+
 const packagesFrom = (folder: string, testsFolder: string): Plugin => ({
   name: 'packages of a commit',
   setup(bundler) {
     bundler.onResolve({ filter: /^@hearsay\// }, ({ path, kind, resolveDir }) => {
       const isRedirected = resolveDir.startsWith(testsFolder) && !resolveDir.startsWith(folder)
-      if (!isRedirected || path.startsWith('@hearsay/simulator')) return undefined
+      if (!isRedirected || OF_CHECKOUT.test(path)) return undefined
       return bundler.resolve(path, { kind, resolveDir: folder })
     })
   },

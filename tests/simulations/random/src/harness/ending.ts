@@ -1,6 +1,6 @@
 /** A full stop under faults: a peer is lost, disks fail, and the remaining members write just before they leave. */
 import type { DiskFault, World } from '@hearsay/simulator'
-import { sleep } from '../../../../kit/simulation/time.ts'
+import { sleep } from '@hearsay/test-kit/simulation/time.ts'
 import { randomFrom, seedOf } from '../statistics/random.ts'
 import { SAVE_MS, type SafetyLedger } from './failing-disk.ts'
 import { pick } from './pick.ts'

@@ -1,6 +1,6 @@
 /** A disk fault that is repaired while its member keeps running. */
 import type { DiskFault, World } from '@hearsay/simulator'
-import { sleep } from '../../../../kit/simulation/time.ts'
+import { sleep } from '@hearsay/test-kit/simulation/time.ts'
 import type { Journal } from './journal.ts'
 import type { SafetyInvariant, WriteLedger, Writer } from './write-ledger.ts'
 

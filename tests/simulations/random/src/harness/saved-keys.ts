@@ -1,7 +1,7 @@
 /** Finds out what a data directory holds, as a user would: by starting a node on a copy of it. */
 import { createNode } from '@hearsay/node'
 import type { Host, World } from '@hearsay/simulator'
-import { Hosts } from '../../../../kit/simulation/hosts.ts'
+import { Hosts } from '@hearsay/test-kit/simulation/hosts.ts'
 
 /** Returns those of the keys that have a value in the directory. The caller must advance time meanwhile. */
 export async function savedKeys(world: World, host: Host, dataDir: string, keys: string[]): Promise<Set<string>> {

@@ -4,7 +4,7 @@
  */
 import { type HearsayNode, register } from '@hearsay/node'
 import type { DiskFault, Host, World } from '@hearsay/simulator'
-import { losesWrites } from '../../../../kit/simulation/leaving.ts'
+import { losesWrites } from '@hearsay/test-kit/simulation/leaving.ts'
 import type { Journal } from './journal.ts'
 import { savedKeys } from './saved-keys.ts'
 

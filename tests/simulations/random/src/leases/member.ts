@@ -1,5 +1,5 @@
 /** The processes of a history. */
-import type { Contender } from '../../../../../packages/lease/src/contender.ts'
+import type { Contender } from '@hearsay/lease/src/contender.ts'
 import type { MemberCase } from './case.ts'
 
 /** A simulated process. It runs a sequence of contenders, each with a unique holder name. */

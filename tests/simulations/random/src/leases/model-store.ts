@@ -2,7 +2,7 @@
  * An independent model of the store contract in `lease-store.ts` of `@hearsay/lease`, and of a resource that checks
  * fencing tokens.
  */
-import type { LeaseState } from '../../../../../packages/lease/src/lease-store.ts'
+import type { LeaseState } from '@hearsay/lease/src/lease-store.ts'
 import type { LeaseCase } from './case.ts'
 
 /** A store for one lease. Arguments are in true milliseconds, which the store converts to its own clock. */

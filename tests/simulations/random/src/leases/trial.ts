@@ -1,6 +1,7 @@
 /** Runs one history: production contenders on virtual time, a model of the store, and faults between them. */
+
+import { Contender, type ContenderEffect, type ContenderInput } from '@hearsay/lease/src/contender.ts'
 import type { Violation } from '@hearsay/simulator'
-import { Contender, type ContenderEffect, type ContenderInput } from '../../../../../packages/lease/src/contender.ts'
 import { randomFrom } from '../statistics/random.ts'
 import { type LeaseCase, SLOWEST, type Step } from './case.ts'
 import { type LeaseCounts, LeaseJournal, noCounts } from './laws.ts'

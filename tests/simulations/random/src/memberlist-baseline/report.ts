@@ -1,6 +1,6 @@
 /** Builds the report page of the experiment. */
 
-import { figure, grouped } from '../../../../kit/reports/table.ts'
+import { figure, grouped } from '@hearsay/test-kit/reports/table.ts'
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { Evidence, Table } from '../evidence/page.ts'
 import { digest } from '../evidence/run-log.ts'

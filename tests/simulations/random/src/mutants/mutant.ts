@@ -5,8 +5,8 @@
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { checkoutRoot } from '@hearsay/test-kit/releases.ts'
 import ts from 'typescript'
-import { checkoutRoot } from '../../../../kit/releases.ts'
 
 /** A change to one marked line, which is activated by its name. */
 export interface Switch {

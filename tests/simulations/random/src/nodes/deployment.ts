@@ -1,7 +1,7 @@
 /** The replicas of a service on simulated hosts, as an orchestrator starts and stops them. */
 import type { Host, World } from '@hearsay/simulator'
-import { Hosts } from '../../../../kit/simulation/hosts.ts'
-import { advance, finish } from '../../../../kit/simulation/time.ts'
+import { Hosts } from '@hearsay/test-kit/simulation/hosts.ts'
+import { advance, finish } from '@hearsay/test-kit/simulation/time.ts'
 import { type Ending, runEnding } from '../harness/ending.ts'
 import type { Writer } from '../harness/write-ledger.ts'
 import type { NodesCase } from './case.ts'

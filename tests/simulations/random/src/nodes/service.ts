@@ -4,7 +4,7 @@
 
 import { createNode, type HearsayNode, type NodeOptions, type Ring, register } from '@hearsay/node'
 import type { Host, HostProcess } from '@hearsay/simulator'
-import { codeLogger } from '../../../../kit/simulation/loggers.ts'
+import { codeLogger } from '@hearsay/test-kit/simulation/loggers.ts'
 import { Workload } from '../harness/workload.ts'
 import type { Writer } from '../harness/write-ledger.ts'
 import type { Ledger, Letter } from './ledger.ts'

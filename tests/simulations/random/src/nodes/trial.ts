@@ -4,7 +4,7 @@
  */
 
 import { World } from '@hearsay/simulator'
-import { advance, finish } from '../../../../kit/simulation/time.ts'
+import { advance, finish } from '@hearsay/test-kit/simulation/time.ts'
 import { failAndRepairDisk } from '../harness/failing-disk.ts'
 import type { JournalResult } from '../harness/journal.ts'
 import { type NodesCase, type Step, settleMs } from './case.ts'

@@ -1,6 +1,6 @@
 /** Outages during which processes start and stop on both sides, so that a sender and a receiver may never meet. */
 import type { World } from '@hearsay/simulator'
-import { advance, finish, sleep } from '../../../../kit/simulation/time.ts'
+import { advance, finish, sleep } from '@hearsay/test-kit/simulation/time.ts'
 import type { Outage, OutageCase } from './case.ts'
 import type { GoMember } from './go-member.ts'
 import type { Proxies } from './proxy.ts'

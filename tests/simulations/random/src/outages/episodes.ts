@@ -1,5 +1,5 @@
 /** Scripted sequences of events that random cases do not reach. Each has random durations. */
-import { advance, finish } from '../../../../kit/simulation/time.ts'
+import { advance, finish } from '@hearsay/test-kit/simulation/time.ts'
 import type { Outage, Scenario } from './case.ts'
 import type { Stage } from './churn.ts'
 import type { Replica } from './replica.ts'

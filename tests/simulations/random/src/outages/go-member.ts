@@ -2,7 +2,7 @@
 
 import { Memberlist } from '@hearsay/membership'
 import type { Host, World } from '@hearsay/simulator'
-import { warningLogger } from '../../../../kit/simulation/loggers.ts'
+import { warningLogger } from '@hearsay/test-kit/simulation/loggers.ts'
 import type { Proxies } from './proxy.ts'
 
 export class GoMember {

@@ -1,5 +1,5 @@
 /** Several members crash together, and restart under their names at new addresses, as after the loss of a host. */
-import { advance, finish, sleep } from '../../../../kit/simulation/time.ts'
+import { advance, finish, sleep } from '@hearsay/test-kit/simulation/time.ts'
 import type { OutageCase } from './case.ts'
 import type { Stage } from './churn.ts'
 import type { Replica } from './replica.ts'

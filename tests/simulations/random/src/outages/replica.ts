@@ -2,9 +2,9 @@
 
 import { createNode, type HearsayNode, type NodeOptions, register } from '@hearsay/node'
 import type { Host, World } from '@hearsay/simulator'
+import { losesWrites } from '@hearsay/test-kit/simulation/leaving.ts'
+import { warningLogger } from '@hearsay/test-kit/simulation/loggers.ts'
 import { decodePacket } from '@hearsay/wire'
-import { losesWrites } from '../../../../kit/simulation/leaving.ts'
-import { warningLogger } from '../../../../kit/simulation/loggers.ts'
 import { Workload } from '../harness/workload.ts'
 import { randomFrom } from '../statistics/random.ts'
 import type { Proxies } from './proxy.ts'

@@ -1,8 +1,8 @@
 /** One run: whole nodes exchange messages while the network of the last one fails. */
 
 import { LoadBalancer, World } from '@hearsay/simulator'
-import { Hosts } from '../../../../kit/simulation/hosts.ts'
-import { advance, finish, runUntil, sleep } from '../../../../kit/simulation/time.ts'
+import { Hosts } from '@hearsay/test-kit/simulation/hosts.ts'
+import { advance, finish, runUntil, sleep } from '@hearsay/test-kit/simulation/time.ts'
 import { Journal, type JournalResult } from '../harness/journal.ts'
 import { type OutageCase, SLOW_BYTES_PER_MS } from './case.ts'
 import { runChurn } from './churn.ts'

@@ -1,6 +1,6 @@
 /** Builds the report page of the experiment. */
-import { plot } from '../../../../kit/reports/plot.ts'
-import { grouped } from '../../../../kit/reports/table.ts'
+import { plot } from '@hearsay/test-kit/reports/plot.ts'
+import { grouped } from '@hearsay/test-kit/reports/table.ts'
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { ByteCheck, Evidence, Table } from '../evidence/page.ts'
 import { type CellResult, traceDigests } from '../evidence/sweep.ts'

@@ -1,7 +1,7 @@
 /** The machines of a replicated store, and the starts and stops of their processes. */
 import type { Logger, Ring } from '@hearsay/node'
 import type { Host, HostProcess } from '@hearsay/simulator'
-import { Hosts } from '../../../../kit/simulation/hosts.ts'
+import { Hosts } from '@hearsay/test-kit/simulation/hosts.ts'
 import { ZONES } from './case.ts'
 import { type Member, startMember } from './member.ts'
 import type { Scene } from './scene.ts'

@@ -1,5 +1,5 @@
 /** The faults of the second mode, of which one at a time overlaps a step. */
-import { hostAddress } from '../../../../kit/simulation/hosts.ts'
+import { hostAddress } from '@hearsay/test-kit/simulation/hosts.ts'
 import type { Deployment, Machine } from './deployment.ts'
 import type { Scene } from './scene.ts'
 

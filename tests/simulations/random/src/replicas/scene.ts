@@ -1,6 +1,6 @@
 /** What all parts of one run share. */
 import { World } from '@hearsay/simulator'
-import { sleep } from '../../../../kit/simulation/time.ts'
+import { sleep } from '@hearsay/test-kit/simulation/time.ts'
 import { pick } from '../harness/pick.ts'
 import type { ReplicasCase } from './case.ts'
 import { Ledger } from './ledger.ts'

@@ -1,5 +1,5 @@
 /** One run of a replicated store through random steps. */
-import { finish } from '../../../../kit/simulation/time.ts'
+import { finish } from '@hearsay/test-kit/simulation/time.ts'
 import type { JournalResult } from '../harness/journal.ts'
 import { drawCase, type Mode } from './case.ts'
 import { Abandoned, Deployment } from './deployment.ts'

@@ -1,5 +1,5 @@
 /** The waits and rejections that the manual allows a call in routine operation. */
-import { SHARD_COUNT, shardOf } from '../../../../../packages/sharding/src/protocol.ts'
+import { SHARD_COUNT, shardOf } from '@hearsay/sharding/src/protocol.ts'
 import type { Application, Environment } from './application.ts'
 
 /** docs/sharding.md, "Give every host seeds": a new host waits this long unless it finds a running member. */

@@ -3,7 +3,7 @@
 import { createNode, type HearsayNode, type Logger, type NodeOptions } from '@hearsay/node'
 import { shardedState } from '@hearsay/sharding'
 import type { Host } from '@hearsay/simulator'
-import { warningLogger } from '../../../../kit/simulation/loggers.ts'
+import { warningLogger } from '@hearsay/test-kit/simulation/loggers.ts'
 import { Workload } from '../harness/workload.ts'
 import { reflects, type Writer } from '../harness/write-ledger.ts'
 import { type Allowance, ringRequestAllowance, roomOwner, shardedCallAllowance } from './allowances.ts'

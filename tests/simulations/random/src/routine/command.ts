@@ -1,6 +1,6 @@
 /** `npm run simulate -- routine`: checks that routine operation loses nothing, and is quiet and quick. */
 import { parseArgs } from 'node:util'
-import { RELEASE } from '../../../../kit/releases.ts'
+import { RELEASE } from '@hearsay/test-kit/releases.ts'
 import { UsageError } from '../command-line/usage-error.ts'
 import { commitUsage, importAt } from '../harness/at-commit.ts'
 import { commandOptions, runSeeds } from '../harness/run-seeds.ts'

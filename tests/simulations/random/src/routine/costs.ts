@@ -1,5 +1,5 @@
 /** Measures what each kind of step costs: the bytes that all members send, and the time that the application waits. */
-import { ByteCounter } from '../../../../kit/simulation/byte-counter.ts'
+import { ByteCounter } from '@hearsay/test-kit/simulation/byte-counter.ts'
 import type { JournalResult } from '../harness/journal.ts'
 
 export interface Cost {

@@ -1,7 +1,7 @@
 /** Checks, in a cluster of its own, that the initial values of restarted members do not replace the cluster's. */
 import type * as today from '@hearsay/node'
-import { importReleased, RELEASE } from '../../../../kit/releases.ts'
-import { RESTARTS, wrongInitialValues } from '../../../../kit/simulation/initial-values.ts'
+import { importReleased, RELEASE } from '@hearsay/test-kit/releases.ts'
+import { RESTARTS, wrongInitialValues } from '@hearsay/test-kit/simulation/initial-values.ts'
 import type { JournalResult } from '../harness/journal.ts'
 import { pick } from '../harness/pick.ts'
 import { randomFrom, seedOf } from '../statistics/random.ts'

@@ -1,7 +1,7 @@
 /** Starts and stops the processes of the service, and keeps its seeds up to date. */
 import type { NodeOptions } from '@hearsay/node'
 import { type Host, LoadBalancer, type World } from '@hearsay/simulator'
-import { Hosts } from '../../../../kit/simulation/hosts.ts'
+import { Hosts } from '@hearsay/test-kit/simulation/hosts.ts'
 import type { Writer } from '../harness/write-ledger.ts'
 import { Application, type Environment } from './application.ts'
 import type { RoutineCase } from './case.ts'

@@ -4,9 +4,9 @@
  */
 import { createNode, defineRequest, defineRing, type Ring } from '@hearsay/node'
 import { type Host, type HostProcess, World } from '@hearsay/simulator'
-import { Hosts } from '../../../../kit/simulation/hosts.ts'
-import { warningLogger } from '../../../../kit/simulation/loggers.ts'
-import { finish, sleep } from '../../../../kit/simulation/time.ts'
+import { Hosts } from '@hearsay/test-kit/simulation/hosts.ts'
+import { warningLogger } from '@hearsay/test-kit/simulation/loggers.ts'
+import { finish, sleep } from '@hearsay/test-kit/simulation/time.ts'
 import { Journal, type JournalResult } from '../harness/journal.ts'
 import { pick } from '../harness/pick.ts'
 import { type ClusterMember, composeMember } from './composed-member.ts'

@@ -1,6 +1,6 @@
 /** The shapes of an application's data. Each is large enough that sending it whole stands out from other traffic. */
 import { type HearsayNode, lastWriterMap, orSet, register } from '@hearsay/node'
-import { upTo } from '../../../../kit/simulation/cluster.ts'
+import { upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 
 type Store = HearsayNode['kv']
 

@@ -1,8 +1,8 @@
 /** One run of a service with much data, and no traffic but that of its steps, so that their costs show. */
-import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
-import { losesWrites } from '../../../../kit/simulation/leaving.ts'
-import { Sidecar } from '../../../../kit/simulation/sidecar.ts'
-import { sleep } from '../../../../kit/simulation/time.ts'
+import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { losesWrites } from '@hearsay/test-kit/simulation/leaving.ts'
+import { Sidecar } from '@hearsay/test-kit/simulation/sidecar.ts'
+import { sleep } from '@hearsay/test-kit/simulation/time.ts'
 import { Journal } from '../harness/journal.ts'
 import { CostMeter, type MeasuredResult } from './costs.ts'
 import type { Change, StoreCase, Use } from './store-case.ts'

@@ -1,7 +1,7 @@
 /** One run: a service starts, goes through routine steps under traffic, and stops. */
 
 import { type Host, World } from '@hearsay/simulator'
-import { finish, sleep } from '../../../../kit/simulation/time.ts'
+import { finish, sleep } from '@hearsay/test-kit/simulation/time.ts'
 import { type EndingService, runEnding } from '../harness/ending.ts'
 import { failAndRepairDisk } from '../harness/failing-disk.ts'
 import { pick } from '../harness/pick.ts'

@@ -1,6 +1,6 @@
 /** Checks, in a cluster of its own, that calls follow their senders' writes while members join, leave and crash. */
-import { Cluster, type Member } from '../../../../kit/simulation/cluster.ts'
-import { CALLS, OrderProbes, WRITES } from '../../../../kit/simulation/write-order.ts'
+import { Cluster, type Member } from '@hearsay/test-kit/simulation/cluster.ts'
+import { CALLS, OrderProbes, WRITES } from '@hearsay/test-kit/simulation/write-order.ts'
 import type { JournalResult } from '../harness/journal.ts'
 import { pick } from '../harness/pick.ts'
 import { randomFrom, seedOf } from '../statistics/random.ts'

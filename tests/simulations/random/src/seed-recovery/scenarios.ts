@@ -1,8 +1,8 @@
 /** Starts, recoveries and merges that depend on seeds. Each is timed from the moment at which it becomes possible. */
 import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
 import type { HostProcess } from '@hearsay/simulator'
-import { hostAddress } from '../../../../kit/simulation/hosts.ts'
-import { Simulation } from '../../../../kit/simulation/simulation.ts'
+import { hostAddress } from '@hearsay/test-kit/simulation/hosts.ts'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
 
 export interface Recovery {
   readonly durationMs: number

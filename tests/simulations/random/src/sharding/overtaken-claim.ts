@@ -5,9 +5,9 @@ import { EventEmitter, on } from 'node:events'
 import { createNode, type HearsayNode } from '@hearsay/node'
 import { shardedState } from '@hearsay/sharding'
 import type { Violation } from '@hearsay/simulator'
-import { hostAddress } from '../../../../kit/simulation/hosts.ts'
-import { Simulation } from '../../../../kit/simulation/simulation.ts'
-import { advance, finish } from '../../../../kit/simulation/time.ts'
+import { hostAddress } from '@hearsay/test-kit/simulation/hosts.ts'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
+import { advance, finish } from '@hearsay/test-kit/simulation/time.ts'
 import { overriding } from './confused-ring.ts'
 
 /** Long enough for any handover here, and shorter than the timeout of a claim. */

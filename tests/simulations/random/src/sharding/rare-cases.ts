@@ -2,8 +2,8 @@
 import { createNode } from '@hearsay/node'
 import { type ShardedState, type ShardedStateOptions, shardedState } from '@hearsay/sharding'
 import { type HostProcess, type Violation, World } from '@hearsay/simulator'
-import { Hosts, hostAddress } from '../../../../kit/simulation/hosts.ts'
-import { advance, finish } from '../../../../kit/simulation/time.ts'
+import { Hosts, hostAddress } from '@hearsay/test-kit/simulation/hosts.ts'
+import { advance, finish } from '@hearsay/test-kit/simulation/time.ts'
 import type { Room } from './model.ts'
 
 const methods = { append: (room: Room): number => room.ops.push(0), read: (room: Room): number[] => room.ops }

@@ -2,9 +2,9 @@
 import { createNode, type HearsayNode } from '@hearsay/node'
 import { shardedState } from '@hearsay/sharding'
 import type { Violation } from '@hearsay/simulator'
-import { hostAddress } from '../../../../kit/simulation/hosts.ts'
-import { Simulation } from '../../../../kit/simulation/simulation.ts'
-import { advance, finish } from '../../../../kit/simulation/time.ts'
+import { hostAddress } from '@hearsay/test-kit/simulation/hosts.ts'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
+import { advance, finish } from '@hearsay/test-kit/simulation/time.ts'
 import { overriding } from './confused-ring.ts'
 
 const DELAY_MS = 20

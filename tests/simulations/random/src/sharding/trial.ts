@@ -2,8 +2,8 @@
  * One run: a seed determines the mode, the network and a few cluster changes, which happen while clients make calls.
  */
 import { World } from '@hearsay/simulator'
-import { Hosts, hostAddress } from '../../../../kit/simulation/hosts.ts'
-import { advance, finish, runUntil } from '../../../../kit/simulation/time.ts'
+import { Hosts, hostAddress } from '@hearsay/test-kit/simulation/hosts.ts'
+import { advance, finish, runUntil } from '@hearsay/test-kit/simulation/time.ts'
 import type { JournalResult } from '../harness/journal.ts'
 import { type Mode, Model } from './model.ts'
 import { type Environment, KEYS, Service } from './service.ts'

@@ -1,7 +1,7 @@
 /** Builds the report page of the experiment. */
 import { availableParallelism, loadavg } from 'node:os'
-import { plot } from '../../../../kit/reports/plot.ts'
-import { figure, grouped } from '../../../../kit/reports/table.ts'
+import { plot } from '@hearsay/test-kit/reports/plot.ts'
+import { figure, grouped } from '@hearsay/test-kit/reports/table.ts'
 import type { ByteCheck, Evidence } from '../evidence/page.ts'
 import { digest } from '../evidence/run-log.ts'
 import type { Cell } from './command.ts'

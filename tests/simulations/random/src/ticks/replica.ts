@@ -2,7 +2,7 @@
  * One simulated process with the production `Leases`: its clocks, its timers, and its unreliable connection to the
  * store.
  */
-import { createLeases, type LeaseStore, type Leases } from '../../../../../packages/lease/src/index.ts'
+import { createLeases, type LeaseStore, type Leases } from '@hearsay/lease'
 import type { Timeline } from './timeline.ts'
 
 export const DURATION_MS = 3000

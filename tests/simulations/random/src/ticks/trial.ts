@@ -3,8 +3,8 @@
  * with fault-free ones, in which every tick must complete.
  */
 
+import { memoryLeases, type RunOnceOptions, type TickLease } from '@hearsay/lease'
 import type { Violation } from '@hearsay/simulator'
-import { memoryLeases, type RunOnceOptions, type TickLease } from '../../../../../packages/lease/src/index.ts'
 import { pick } from '../harness/pick.ts'
 import type { Counts } from '../leases/laws.ts'
 import { randomFrom, seedOf } from '../statistics/random.ts'

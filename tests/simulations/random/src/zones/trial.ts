@@ -2,8 +2,8 @@
 
 import { createNode, type HearsayNode } from '@hearsay/node'
 import { type Host, type HostProcess, World } from '@hearsay/simulator'
-import { Hosts } from '../../../../kit/simulation/hosts.ts'
-import { advance, finish, runUntil } from '../../../../kit/simulation/time.ts'
+import { Hosts } from '@hearsay/test-kit/simulation/hosts.ts'
+import { advance, finish, runUntil } from '@hearsay/test-kit/simulation/time.ts'
 import { Journal, type JournalResult } from '../harness/journal.ts'
 import { pick } from '../harness/pick.ts'
 import type { ZoneCase } from './case.ts'

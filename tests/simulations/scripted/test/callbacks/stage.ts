@@ -1,7 +1,7 @@
 /** The test fixture: two whole nodes on virtual time, plus any components that a table row adds. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
-import { Simulation } from '../../../../kit/simulation/simulation.ts'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
 
 /** The context of the application, as a web framework would set it for each request. */
 export const tenant = new AsyncLocalStorage<string>()

@@ -1,9 +1,10 @@
 // Goal: a message whose call resolved is delivered, or its receiver gets a gap, or its sender a warning. Method: whole
 // nodes on virtual time, with a proxy in front of the sender.
+
+import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { warningLogger } from '@hearsay/test-kit/simulation/loggers.ts'
+import { Sidecar } from '@hearsay/test-kit/simulation/sidecar.ts'
 import { describe, expect, it } from 'vitest'
-import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
-import { warningLogger } from '../../../../kit/simulation/loggers.ts'
-import { Sidecar } from '../../../../kit/simulation/sidecar.ts'
 
 const UNDELIVERED = 'HEARSAY_MESSAGES_UNDELIVERED'
 const UNACKNOWLEDGED = 'HEARSAY_MESSAGES_UNACKNOWLEDGED'

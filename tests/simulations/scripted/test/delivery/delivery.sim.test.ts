@@ -1,8 +1,9 @@
 // Goal: a node loses no message silently. Method: whole nodes with default options on virtual time, with pauses,
 // partitions and dropped flows.
+
+import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { describe, expect, it } from 'vitest'
-import { nightlyOnly } from '../../../../../vitest.runs.ts'
-import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
 
 interface Listener extends Member {
   /** The received messages, and events formatted as text. */

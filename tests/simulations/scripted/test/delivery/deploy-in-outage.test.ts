@@ -1,8 +1,9 @@
 // Goal: a deploy or a stop of the witnesses during an outage hides no lost message. Method: whole nodes on virtual
 // time.
+
+import { Cluster, type Member } from '@hearsay/test-kit/simulation/cluster.ts'
+import { Sidecar } from '@hearsay/test-kit/simulation/sidecar.ts'
 import { expect, it } from 'vitest'
-import { Cluster, type Member } from '../../../../kit/simulation/cluster.ts'
-import { Sidecar } from '../../../../kit/simulation/sidecar.ts'
 
 const GAP = expect.stringMatching(/^gap of /)
 

@@ -1,8 +1,9 @@
 // Goal: every loss is followed by a gap, even if the sender is gone, and nothing else causes a gap. Method: whole nodes
 // on virtual time.
+
+import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { runs } from '@hearsay/vitest-config/runs'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../../../vitest.runs.ts'
-import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
 
 const SEEDS = runs(2, 1)
 

@@ -1,9 +1,9 @@
 // Goal: outages cause gaps, and ordinary stops and pauses cause no warning. Method: whole
 // nodes on virtual time.
 import { register } from '@hearsay/node'
+import { Cluster, type Member, trio, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { Sidecar } from '@hearsay/test-kit/simulation/sidecar.ts'
 import { describe, expect, it } from 'vitest'
-import { Cluster, type Member, trio, upTo } from '../../../../kit/simulation/cluster.ts'
-import { Sidecar } from '../../../../kit/simulation/sidecar.ts'
 
 async function setUp(size: number) {
   const cluster = new Cluster()

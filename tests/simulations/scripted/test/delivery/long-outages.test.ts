@@ -1,7 +1,8 @@
 // Goal: an early gap or warning does not silence a later loss. Method: whole nodes on virtual time.
+
+import { Cluster, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { Sidecar } from '@hearsay/test-kit/simulation/sidecar.ts'
 import { expect, it } from 'vitest'
-import { Cluster, upTo } from '../../../../kit/simulation/cluster.ts'
-import { Sidecar } from '../../../../kit/simulation/sidecar.ts'
 
 async function setUp() {
   const cluster = new Cluster()

@@ -1,9 +1,9 @@
 // Goal: a restart at a new address after a crash loses no message and causes no gap. Method: whole nodes on virtual
 // time. The peers list the old address as alive, suspect or dead, depending on the delay.
 import { defineKey } from '@hearsay/node'
+import { Cluster, type Member, trio, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { Sidecar } from '@hearsay/test-kit/simulation/sidecar.ts'
 import { expect, it } from 'vitest'
-import { Cluster, type Member, trio, upTo } from '../../../../kit/simulation/cluster.ts'
-import { Sidecar } from '../../../../kit/simulation/sidecar.ts'
 
 it.each([300, 800, 3000, 8000])(
   'a member that moves %i ms after its crash can send and receive at once',

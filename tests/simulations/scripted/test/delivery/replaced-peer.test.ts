@@ -2,10 +2,10 @@
 // whole nodes on virtual time.
 
 import { register } from '@hearsay/node'
+import { Cluster, trio, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { losesWrites } from '@hearsay/test-kit/simulation/leaving.ts'
+import { Sidecar } from '@hearsay/test-kit/simulation/sidecar.ts'
 import { describe, expect, it } from 'vitest'
-import { Cluster, trio, upTo } from '../../../../kit/simulation/cluster.ts'
-import { losesWrites } from '../../../../kit/simulation/leaving.ts'
-import { Sidecar } from '../../../../kit/simulation/sidecar.ts'
 
 describe('a subscription that a publisher never acknowledged', () => {
   it.each([300, 2000, 7000])('has no gap if the publisher had crashed, and moves %i ms later', async (ms) => {

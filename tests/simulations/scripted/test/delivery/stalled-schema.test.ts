@@ -1,8 +1,8 @@
 // Goal: a schema that never finishes causes a bounded wait and a report. Method: whole nodes and Zod on virtual time.
 import { defineRequest } from '@hearsay/node'
+import { Cluster, type Member } from '@hearsay/test-kit/simulation/cluster.ts'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { Cluster, type Member } from '../../../../kit/simulation/cluster.ts'
 
 async function setUp() {
   const cluster = new Cluster()

@@ -1,7 +1,7 @@
 // Goal: once `createNode` has resolved, a member misses nothing and can call everyone. Method: nodes on virtual time.
 import { Memberlist } from '@hearsay/membership'
+import { Cluster, type Member, trio, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import { expect, it } from 'vitest'
-import { Cluster, type Member, trio, upTo } from '../../../../kit/simulation/cluster.ts'
 
 /** Starts a member that answers `name`, and records its messages and gaps. */
 async function spawn(cluster: Cluster, name: string, seed?: Member) {

@@ -1,7 +1,8 @@
 // Goal: a gap event reaches only a process that has missed a broadcast, even if the sender never had a connection to
 // the one that it skipped. Method: whole nodes on virtual time. The sender starts while that process does not respond.
+
+import { type Member, trio } from '@hearsay/test-kit/simulation/cluster.ts'
 import { describe, expect, it } from 'vitest'
-import { type Member, trio } from '../../../../kit/simulation/cluster.ts'
 
 function gapsOf({ node }: Member): string[] {
   const gaps: string[] = []

@@ -4,9 +4,9 @@ import { KvStore, replicate } from '@hearsay/kv'
 import { Memberlist } from '@hearsay/membership'
 import { Messaging } from '@hearsay/messaging'
 import { defineKey, type NodeOptions, register } from '@hearsay/node'
+import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { CALLS, OrderProbes, WRITES } from '@hearsay/test-kit/simulation/write-order.ts'
 import { describe, expect, it } from 'vitest'
-import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
-import { CALLS, OrderProbes, WRITES } from '../../../../kit/simulation/write-order.ts'
 
 const key = (name: string | number) => defineKey<string>(`key/${name}`)
 const set = ({ node }: Member, name: string | number, value: string) => node.kv.key(key(name)).set(value)

@@ -1,7 +1,8 @@
 // Goal: after a mass crash, survivors do not wait for confirmations that were gossiped to the dead.
 // Method: half of 16 whole nodes vanish. `verdict-guards.test.ts` has the exact test.
+
+import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import { expect, it } from 'vitest'
-import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
 import { overSeeds, percentile } from './measure.ts'
 
 /** Returns the longest time between the first and the last verdict about one victim. */

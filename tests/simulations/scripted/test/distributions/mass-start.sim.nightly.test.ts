@@ -3,9 +3,9 @@
 // `freed-capacity.test.ts` (kv), `packets.test.ts` (messaging) and `connections.test.ts` (membership).
 import { createNode, InstanceDesc, ringDesc } from '@hearsay/node'
 import type { HostProcess } from '@hearsay/simulator'
+import { Cluster, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { hostAddress } from '@hearsay/test-kit/simulation/hosts.ts'
 import { describe, expect, it } from 'vitest'
-import { Cluster, upTo } from '../../../../kit/simulation/cluster.ts'
-import { hostAddress } from '../../../../kit/simulation/hosts.ts'
 import { overSeeds, percentile } from './measure.ts'
 
 const MEMBERS = 24

@@ -2,8 +2,8 @@
  * Helpers for claims that hold for most seeds but not for all. Such a test limits a quantile over fixed seeds, with a
  * margin that survives a change in the order of messages. An exact test in the gate covers each mechanism.
  */
-import { upTo } from '../../../../kit/simulation/cluster.ts'
-import { recorded } from '../../../../kit/simulation/seeds.ts'
+import { upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { recorded } from '@hearsay/test-kit/simulation/seeds.ts'
 
 /** Runs a trial with the seeds from 1 to `count`, regardless of `HEARSAY_TEST_SEED`. */
 export async function overSeeds<T>(count: number, trial: (seed: number, index: number) => T | Promise<T>) {

@@ -1,8 +1,8 @@
 // Goal: with default options, two groups merge quickly when a new member joins both.
 // Method: whole nodes on virtual time. `join-cost.sim.test.ts` has the exact test.
 import { register } from '@hearsay/node'
+import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import { expect, it } from 'vitest'
-import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
 import { overSeeds, percentile } from './measure.ts'
 
 /** Returns the time until every member lists all others, and has the keys of both groups. */

@@ -3,8 +3,8 @@
 // `rejoin.test.ts` has the exact tests.
 import { Cluster } from '@hearsay/simulator'
 import { isUp } from '@hearsay/simulator/internal'
+import { varied } from '@hearsay/test-kit/simulation/seeds.ts'
 import { expect, it } from 'vitest'
-import { varied } from '../../../../kit/simulation/seeds.ts'
 import { overSeeds, percentile } from './measure.ts'
 
 const CUT_MS = 90_000

@@ -5,8 +5,6 @@ import type { KvStore } from '@hearsay/kv'
 import type { NodeOptions } from '@hearsay/node'
 import { PartitionState, partitionRingDesc, Ring, ringDesc } from '@hearsay/ring'
 import type { HostProcess } from '@hearsay/simulator'
-import { describe, expect, it } from 'vitest'
-import { nightlyOnly } from '../../../../../vitest.runs.ts'
 import {
   HOST_COUNT,
   type Member,
@@ -18,8 +16,10 @@ import {
   Steps,
   shortfalls,
   situations,
-} from '../../../../kit/go/dskit-situations.ts'
-import { upTo } from '../../../../kit/simulation/cluster.ts'
+} from '@hearsay/test-kit/go/dskit-situations.ts'
+import { upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
+import { describe, expect, it } from 'vitest'
 import { generation, namesIn, Scene, seeds } from './dskit-scene.ts'
 
 const addressOf = (host: number) => `10.0.0.${host + 1}:7946`

@@ -4,10 +4,10 @@ import { encodeZoneMeta, Memberlist, mimir, ZoneRole, ZoneRouting } from '@hears
 import { createNode, type NodeOptions } from '@hearsay/node'
 import { PartitionRing, partitionRingDesc, Ring, ringDesc } from '@hearsay/ring'
 import { replicaDesc } from '@hearsay/ring/internal'
-import { PARTITIONS, type Placement, RING } from '../../../../kit/go/dskit-situations.ts'
-import { Cluster, upTo } from '../../../../kit/simulation/cluster.ts'
-import { hostAddress } from '../../../../kit/simulation/hosts.ts'
-import { warningLogger } from '../../../../kit/simulation/loggers.ts'
+import { PARTITIONS, type Placement, RING } from '@hearsay/test-kit/go/dskit-situations.ts'
+import { Cluster, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { hostAddress } from '@hearsay/test-kit/simulation/hosts.ts'
+import { warningLogger } from '@hearsay/test-kit/simulation/loggers.ts'
 
 export const seeds = upTo(3).map((at) => `10.0.1.${at + 1}:7946`)
 export const generation = (prefix: string) => upTo(3).map((at) => `${prefix}-${at}`)

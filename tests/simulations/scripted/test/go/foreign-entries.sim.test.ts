@@ -10,9 +10,9 @@ import {
   ringDesc,
 } from '@hearsay/ring'
 import { replicaDesc } from '@hearsay/ring/internal'
+import { RING as KEY, PARTITIONS as PARTS } from '@hearsay/test-kit/go/dskit-situations.ts'
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { describe, expect, it } from 'vitest'
-import { nightlyOnly } from '../../../../../vitest.runs.ts'
-import { RING as KEY, PARTITIONS as PARTS } from '../../../../kit/go/dskit-situations.ts'
 import { generation, namesIn, Scene, seeds } from './dskit-scene.ts'
 
 /** Time within which the survivors of a crash have declared all servers dead. */

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict'
 import { Memberlist, type MemberlistOptions } from '@hearsay/membership'
 import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
 import type { HostProcess } from '@hearsay/simulator'
+import { hostAddress } from '@hearsay/test-kit/simulation/hosts.ts'
+import { codeLogger } from '@hearsay/test-kit/simulation/loggers.ts'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
 import type { Transport, TransportStream } from '@hearsay/transport'
-import { hostAddress } from '../../../../kit/simulation/hosts.ts'
-import { codeLogger } from '../../../../kit/simulation/loggers.ts'
-import { Simulation } from '../../../../kit/simulation/simulation.ts'
 
 /** The time within which calls work again, from "Broken links" in docs/messages.md. */
 export const RECOVERY_MS = 5000

@@ -1,8 +1,9 @@
 // Goal: a member that works synchronously, but yields to its event loop, stays alive. Method: whole nodes on virtual
 // time, whose hosts read 32 datagrams per turn, like Node.js.
+
+import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { expect, it } from 'vitest'
-import { nightlyOnly } from '../../../../../vitest.runs.ts'
-import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
 
 it.each([20, ...nightlyOnly(12, 30, 40)])('one of %i members survives 2 s of work in every turn', async (count) => {
   const cluster = new Cluster()

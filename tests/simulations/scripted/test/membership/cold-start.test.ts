@@ -1,9 +1,9 @@
 // Goal: members that start in any order log no warning, and a seed that is really wrong is still reported.
 import { Memberlist } from '@hearsay/membership'
 import type { NodeOptions } from '@hearsay/node'
+import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { codeLogger } from '@hearsay/test-kit/simulation/loggers.ts'
 import { describe, expect, it } from 'vitest'
-import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
-import { codeLogger } from '../../../../kit/simulation/loggers.ts'
 
 const UNREACHABLE = 'HEARSAY_SEED_UNREACHABLE'
 const NOBODY = '10.0.9.9:7946'

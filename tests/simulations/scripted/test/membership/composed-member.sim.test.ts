@@ -6,12 +6,12 @@ import { defineKey, KvStore, replicate } from '@hearsay/kv'
 import { Memberlist } from '@hearsay/membership'
 import * as messagingExports from '@hearsay/messaging'
 import { defineRequest, defineTopic, Messaging } from '@hearsay/messaging'
+import { shardedState } from '@hearsay/sharding'
 import { createAdapter, Emitter } from '@hearsay/socket.io-adapter'
+import { Cluster, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { type Composed, composed, startComposed } from '@hearsay/test-kit/simulation/composed.ts'
 import { Server } from 'socket.io'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { shardedState } from '../../../../../packages/sharding/src/index.ts'
-import { Cluster, upTo } from '../../../../kit/simulation/cluster.ts'
-import { type Composed, composed, startComposed } from '../../../../kit/simulation/composed.ts'
 
 const limit = defineKey<number>('limit')
 

@@ -1,9 +1,9 @@
 // Goal: in a small cluster, gossip reaches every member, however many departed names are still listed. Method: whole
 // nodes on virtual time, without loss or periodic push/pulls.
 import { type NodeOptions, register } from '@hearsay/node'
+import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { varied } from '@hearsay/test-kit/simulation/seeds.ts'
 import { describe, expect, it } from 'vitest'
-import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
-import { varied } from '../../../../kit/simulation/seeds.ts'
 
 const options: NodeOptions = { replication: 'gossip', tuning: { pushPull: { intervalMs: 0 } } }
 const SENDS = 60

@@ -1,8 +1,8 @@
 // Goal: the guarantees hold in a running cluster during an outage of DNS, also with a deploy, and the cluster heals
 // afterwards. Method: whole nodes in the simulator, whose only seed is a name.
 import { register } from '@hearsay/node'
+import { Cluster, type Member } from '@hearsay/test-kit/simulation/cluster.ts'
 import { expect, it } from 'vitest'
-import { Cluster, type Member } from '../../../../kit/simulation/cluster.ts'
 
 const NAME = 'members.test'
 const aliveOn = ({ node }: Member) =>

@@ -1,10 +1,10 @@
 // Goal: a start is cheap in a large cluster, and the shortcuts lose nothing. Method: whole nodes on virtual time.
 import { Memberlist } from '@hearsay/membership'
 import { type NodeOptions, register } from '@hearsay/node'
+import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { recorded } from '@hearsay/test-kit/simulation/seeds.ts'
+import { isFull, nightlyOnly } from '@hearsay/vitest-config/runs'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { isFull, nightlyOnly } from '../../../../../vitest.runs.ts'
-import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
-import { recorded } from '../../../../kit/simulation/seeds.ts'
 
 const addressesOf = (members: readonly Member[]) => members.map(({ node }) => node.address)
 const pushPullsOf = ({ node }: Member) => node.metrics().membership.pushPullsInitiated

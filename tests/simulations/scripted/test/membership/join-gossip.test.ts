@@ -1,8 +1,8 @@
 // Goal: a join costs the cluster one state transfer, and loses nothing. Method: whole nodes on virtual time.
 import { createNode, register } from '@hearsay/node'
+import { Cluster, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
 import { expect, it } from 'vitest'
-import { Cluster, upTo } from '../../../../kit/simulation/cluster.ts'
-import { Simulation } from '../../../../kit/simulation/simulation.ts'
 
 const KEYS = 3000
 

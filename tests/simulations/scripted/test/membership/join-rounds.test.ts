@@ -2,8 +2,8 @@
 // Method: a node on virtual time, whose provider records each query and lists a seed that is down.
 import { Memberlist } from '@hearsay/membership'
 import type { NodeOptions } from '@hearsay/node'
+import { Cluster, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import { expect, it, vi } from 'vitest'
-import { Cluster, upTo } from '../../../../kit/simulation/cluster.ts'
 
 async function lonely(options: NodeOptions, queryMs = 0) {
   const cluster = new Cluster()

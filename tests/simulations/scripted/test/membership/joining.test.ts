@@ -3,12 +3,12 @@
 import { createAdmin } from '@hearsay/admin'
 import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
 import { LoadBalancer, World } from '@hearsay/simulator'
+import { upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { Hosts } from '@hearsay/test-kit/simulation/hosts.ts'
+import { codeLogger } from '@hearsay/test-kit/simulation/loggers.ts'
+import { varied } from '@hearsay/test-kit/simulation/seeds.ts'
+import { advance, finish } from '@hearsay/test-kit/simulation/time.ts'
 import { describe, expect, it } from 'vitest'
-import { upTo } from '../../../../kit/simulation/cluster.ts'
-import { Hosts } from '../../../../kit/simulation/hosts.ts'
-import { codeLogger } from '../../../../kit/simulation/loggers.ts'
-import { varied } from '../../../../kit/simulation/seeds.ts'
-import { advance, finish } from '../../../../kit/simulation/time.ts'
 
 const BALANCER = '10.0.1.1:7946'
 const addressOf = (index: number): string => `10.0.0.${index + 1}:7946`

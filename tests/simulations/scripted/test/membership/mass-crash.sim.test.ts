@@ -2,8 +2,9 @@
  * Most members of a ring fail at once, so that few are left to confirm a suspicion. Uses whole nodes with default
  * options.
  */
+
+import { Cluster, type Member, trio, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import { describe, expect, it } from 'vitest'
-import { Cluster, type Member, trio, upTo } from '../../../../kit/simulation/cluster.ts'
 
 const KILLED_WITHIN_MS = 15_000
 const HEARTBEAT_TIMEOUT_MS = 60_000

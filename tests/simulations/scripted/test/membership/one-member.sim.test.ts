@@ -5,11 +5,11 @@ import { KvStore, replicate } from '@hearsay/kv'
 import { Memberlist } from '@hearsay/membership'
 import { Messaging } from '@hearsay/messaging'
 import { createNode, defineKey, defineRequest, defineRing, type HearsayNode } from '@hearsay/node'
+import { DataDir } from '@hearsay/persistence'
 import { MemberRings } from '@hearsay/ring'
 import type { HostProcess } from '@hearsay/simulator'
+import { Cluster, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import { describe, expect, it } from 'vitest'
-import { DataDir } from '../../../../../packages/persistence/src/index.ts'
-import { Cluster, upTo } from '../../../../kit/simulation/cluster.ts'
 
 interface Settings {
   readonly name: string

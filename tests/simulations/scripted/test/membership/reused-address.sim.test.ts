@@ -2,9 +2,9 @@
 // every profile. Method: whole nodes in the simulator. The address is reused while the dead member still gets gossip,
 // or after it is forgotten.
 import { createNode, type HearsayNode } from '@hearsay/node'
+import { hostAddress } from '@hearsay/test-kit/simulation/hosts.ts'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
 import { describe, expect, it } from 'vitest'
-import { hostAddress } from '../../../../kit/simulation/hosts.ts'
-import { Simulation } from '../../../../kit/simulation/simulation.ts'
 
 const liveIn = (node: HearsayNode): string[] =>
   node

@@ -3,9 +3,9 @@
 import { SeedJoiner, type SeedOptions } from '@hearsay/discovery'
 import { Memberlist } from '@hearsay/membership'
 import { createNode } from '@hearsay/node'
+import { Cluster } from '@hearsay/test-kit/simulation/cluster.ts'
+import { codeLogger } from '@hearsay/test-kit/simulation/loggers.ts'
 import { describe, expect, it } from 'vitest'
-import { Cluster } from '../../../../kit/simulation/cluster.ts'
-import { codeLogger } from '../../../../kit/simulation/loggers.ts'
 
 type Options = SeedOptions & { readonly join?: readonly string[] }
 type Environment = ReturnType<typeof environment>

@@ -1,8 +1,8 @@
 // Goal: with default options, members reconnect through their only seed after it leaves or crashes.
 // Method: whole nodes on virtual time.
 import type { NodeOptions } from '@hearsay/node'
+import { Cluster, type Member } from '@hearsay/test-kit/simulation/cluster.ts'
 import { describe, expect, it } from 'vitest'
-import { Cluster, type Member } from '../../../../kit/simulation/cluster.ts'
 
 const NAMES = ['a', 'b', 'c']
 

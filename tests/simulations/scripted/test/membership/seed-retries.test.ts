@@ -1,10 +1,10 @@
 // Goal: a seed that is down for a while costs no data, no needless wait, and no more dials than configured.
 // Method: whole nodes with default names on virtual time.
 import { counter, createNode, type HearsayNode, type NodeOptions, register } from '@hearsay/node'
+import { Cluster, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { codeLogger } from '@hearsay/test-kit/simulation/loggers.ts'
+import { runUntil } from '@hearsay/test-kit/simulation/time.ts'
 import { describe, expect, it, vi } from 'vitest'
-import { Cluster, upTo } from '../../../../kit/simulation/cluster.ts'
-import { codeLogger } from '../../../../kit/simulation/loggers.ts'
-import { runUntil } from '../../../../kit/simulation/time.ts'
 import { namesIn, Scene, seeds } from '../go/dskit-scene.ts'
 
 const [SEED, OTHER, MOVED] = ['10.0.0.1:7946', '10.0.0.2:7946', '10.0.0.3:7946']

@@ -2,9 +2,9 @@
 // both directions. Method: whole nodes in the simulator. Short pauses make probes late, so that the member is also
 // asked to relay them.
 import { createNode } from '@hearsay/node'
+import { hostAddress } from '@hearsay/test-kit/simulation/hosts.ts'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
 import { expect, it } from 'vitest'
-import { hostAddress } from '../../../../kit/simulation/hosts.ts'
-import { Simulation } from '../../../../kit/simulation/simulation.ts'
 
 it.each([1, 13, 21])(
   'an incorrect advertised address is reported when packets are sent over persistent connections, seed %i',

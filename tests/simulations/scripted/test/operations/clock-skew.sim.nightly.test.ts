@@ -2,10 +2,10 @@
 // per-host clocks.
 import { createNode, type HearsayNode } from '@hearsay/node'
 import type { Host, HostProcess } from '@hearsay/simulator'
+import { warningLogger } from '@hearsay/test-kit/simulation/loggers.ts'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
+import { finish } from '@hearsay/test-kit/simulation/time.ts'
 import { describe, expect, it } from 'vitest'
-import { warningLogger } from '../../../../kit/simulation/loggers.ts'
-import { Simulation } from '../../../../kit/simulation/simulation.ts'
-import { finish } from '../../../../kit/simulation/time.ts'
 
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS

@@ -1,7 +1,7 @@
 // Goal: what the guides say about restarts, crashes and `dataDir` also holds for default names, which never recur.
 import { counter, type NodeOptions } from '@hearsay/node'
+import { Cluster, type Member } from '@hearsay/test-kit/simulation/cluster.ts'
 import { describe, expect, it } from 'vitest'
-import { Cluster, type Member } from '../../../../kit/simulation/cluster.ts'
 
 describe.each(['leave', 'crash'])('after a %s and a restart under a new default name', (ending) => {
   async function pair(options: NodeOptions = {}) {

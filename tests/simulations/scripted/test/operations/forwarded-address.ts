@@ -1,7 +1,8 @@
 /** A deploy behind a forwarded address: new traffic goes to the successor, and open connections stay where they are. */
+
+import { Cluster, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { scene } from '@hearsay/test-kit/simulation/sharding-scene.ts'
 import type { Transport } from '@hearsay/transport'
-import { Cluster, upTo } from '../../../../kit/simulation/cluster.ts'
-import { scene } from '../../../../kit/simulation/sharding-scene.ts'
 
 type Handler = Parameters<Transport['listen']>[0]
 

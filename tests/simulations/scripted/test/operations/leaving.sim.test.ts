@@ -1,9 +1,9 @@
 // Goal: leave() finishes the work that has started, takes no longer than that work, and loses nothing silently. Method:
 // whole nodes on virtual time.
 import { register } from '@hearsay/kv'
+import { Cluster, type Member, trio, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { recorded } from '@hearsay/test-kit/simulation/seeds.ts'
 import { describe, expect, it } from 'vitest'
-import { Cluster, type Member, trio, upTo } from '../../../../kit/simulation/cluster.ts'
-import { recorded } from '../../../../kit/simulation/seeds.ts'
 
 /** Time to announce the leave: two gossip rounds of 200 ms, and the steps around them. */
 const GOODBYE_MS = 500

@@ -1,11 +1,11 @@
 // Goal: a crashed member that restarts on its port under a new name delays no call and costs no saved change.
 // Method: whole nodes with default names on virtual time.
 import { createNode, type HearsayNode } from '@hearsay/node'
+import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { hostAddress } from '@hearsay/test-kit/simulation/hosts.ts'
+import { scene } from '@hearsay/test-kit/simulation/sharding-scene.ts'
 import type { Transport, TransportStream } from '@hearsay/transport'
 import { expect, it } from 'vitest'
-import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
-import { hostAddress } from '../../../../kit/simulation/hosts.ts'
-import { scene } from '../../../../kit/simulation/sharding-scene.ts'
 
 const keys = upTo(40).map(String)
 const unnamed = { name: undefined }

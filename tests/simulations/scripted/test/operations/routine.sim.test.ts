@@ -3,9 +3,9 @@
 import { randomBytes } from 'node:crypto'
 import { Memberlist } from '@hearsay/membership'
 import { type NodeOptions, register } from '@hearsay/node'
+import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { Sidecar } from '@hearsay/test-kit/simulation/sidecar.ts'
 import { describe, expect, it } from 'vitest'
-import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
-import { Sidecar } from '../../../../kit/simulation/sidecar.ts'
 
 async function service(size: number, options: NodeOptions = {}) {
   const cluster = new Cluster()

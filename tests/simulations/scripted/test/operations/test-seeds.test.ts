@@ -1,7 +1,8 @@
 // Goal: HEARSAY_TEST_SEED varies the simulated clusters of tests, except those that replay a failure.
+
+import { recorded, setRunSeed } from '@hearsay/test-kit/simulation/seeds.ts'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
 import { afterEach, expect, it } from 'vitest'
-import { recorded, setRunSeed } from '../../../../kit/simulation/seeds.ts'
-import { Simulation } from '../../../../kit/simulation/simulation.ts'
 
 const runSeed = Number(process.env.HEARSAY_TEST_SEED)
 const worldSeed = (seed: number) => new Simulation(seed).world.seed

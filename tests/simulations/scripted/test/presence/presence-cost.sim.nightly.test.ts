@@ -3,10 +3,10 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import type { HearsayNode, PresenceHandle } from '@hearsay/node'
+import { ByteCounter } from '@hearsay/test-kit/simulation/byte-counter.ts'
+import { Cluster } from '@hearsay/test-kit/simulation/cluster.ts'
+import { nightlyOnly, runs } from '@hearsay/vitest-config/runs'
 import { expect, it } from 'vitest'
-import { nightlyOnly, runs } from '../../../../../vitest.runs.ts'
-import { ByteCounter } from '../../../../kit/simulation/byte-counter.ts'
-import { Cluster } from '../../../../kit/simulation/cluster.ts'
 
 const RECEIVERS = 2
 const user = (index: number) => ({ key: `user-${100_000 + index}`, meta: { name: `User ${index}`, status: 'online' } })

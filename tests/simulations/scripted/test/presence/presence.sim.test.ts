@@ -2,10 +2,10 @@
 // time.
 import { Memberlist } from '@hearsay/membership'
 import type { Presence, PresenceDiff } from '@hearsay/node'
+import { Cluster, type Member } from '@hearsay/test-kit/simulation/cluster.ts'
+import { warningLogger } from '@hearsay/test-kit/simulation/loggers.ts'
+import { nightlyOnly, runs } from '@hearsay/vitest-config/runs'
 import { describe, expect, it } from 'vitest'
-import { nightlyOnly, runs } from '../../../../../vitest.runs.ts'
-import { Cluster, type Member } from '../../../../kit/simulation/cluster.ts'
-import { warningLogger } from '../../../../kit/simulation/loggers.ts'
 
 const room = ({ node }: Member) => node.presence('room')
 const line = (key: string, member: string, meta: unknown) => `${key}@${member}${meta === undefined ? '' : `=${meta}`}`

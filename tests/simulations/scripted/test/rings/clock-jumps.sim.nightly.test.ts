@@ -1,8 +1,8 @@
 // Goal: rings and published state do not depend on a steady wall clock. Method: whole nodes in the simulator, whose
 // hosts' clocks jump.
 import { InstanceDesc, lastWriterMap, partitionRingDesc, ringDesc } from '@hearsay/node'
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { describe, expect, it } from 'vitest'
-import { nightlyOnly } from '../../../../../vitest.runs.ts'
 import { RingCluster } from './ring-cluster.ts'
 
 const MINUTE_MS = 60_000

@@ -1,9 +1,9 @@
 // Goal: the metrics, the API and the live page's checks describe a ring with handover correctly. Method: whole nodes on
 // virtual time, each with an admin handler.
 import { createAdmin } from '@hearsay/admin'
+import type { Member } from '@hearsay/test-kit/simulation/cluster.ts'
+import { ReplicatedStore } from '@hearsay/test-kit/simulation/replicated-store.ts'
 import { expect, it } from 'vitest'
-import type { Member } from '../../../../kit/simulation/cluster.ts'
-import { ReplicatedStore } from '../../../../kit/simulation/replicated-store.ts'
 
 async function filled(names: readonly string[], replicationFactor = 3) {
   const cluster = await ReplicatedStore.create({ replicationFactor })

@@ -1,8 +1,8 @@
 // Goal: the rules for calls in docs/reference/rings.md also hold in a ring with `handover`. Method: whole nodes on
 // virtual time, one of which has a handler that fails or hangs on demand.
 import { defineRequest, defineRing } from '@hearsay/node'
+import { get, put, ReplicatedStore } from '@hearsay/test-kit/simulation/replicated-store.ts'
 import { expect, it } from 'vitest'
-import { get, put, ReplicatedStore } from '../../../../kit/simulation/replicated-store.ts'
 
 const append = defineRequest<string>('append')
 const FAILING = 'HEARSAY_RING_REPLICA_FAILING'

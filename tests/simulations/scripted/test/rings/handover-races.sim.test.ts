@@ -2,15 +2,15 @@
 // reaches. Method: whole nodes on virtual time. A cut link or a gate in a hook holds one step back. A replica that has
 // missed the writes is one whose data is cleared.
 import { defineRequest } from '@hearsay/node'
-import { describe, expect, it, vi } from 'vitest'
-import { upTo } from '../../../../kit/simulation/cluster.ts'
+import { upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import {
   get,
   type Item,
   ReplicatedStore,
   type Store,
   type StoreOptions,
-} from '../../../../kit/simulation/replicated-store.ts'
+} from '@hearsay/test-kit/simulation/replicated-store.ts'
+import { describe, expect, it, vi } from 'vitest'
 
 const THREE = ['a', 'b', 'c']
 const FOUR = [...THREE, 'd']

@@ -1,7 +1,8 @@
 // Goal: a ring with `handover` keeps its data when its seeds restart, and its moves get past slow and broken instances.
 // Method: whole nodes on virtual time, with a ledger outside them.
+
+import { get, type Item, put, ReplicatedStore, type Store } from '@hearsay/test-kit/simulation/replicated-store.ts'
 import { describe, expect, it } from 'vitest'
-import { get, type Item, put, ReplicatedStore, type Store } from '../../../../kit/simulation/replicated-store.ts'
 
 const FOUR = ['a', 'b', 'c', 'd']
 

@@ -1,7 +1,8 @@
 // Goal: the stories of docs/replicated-store.md, and how each kind of move fails. The random simulation `replicas`
 // checks the guarantees in between. Method: whole nodes on virtual time, with a ledger outside them.
+
+import { get, type Item, put, ReplicatedStore, type Store } from '@hearsay/test-kit/simulation/replicated-store.ts'
 import { describe, expect, it } from 'vitest'
-import { get, type Item, put, ReplicatedStore, type Store } from '../../../../kit/simulation/replicated-store.ts'
 
 async function filled(names: readonly string[], keepOnLeave = false) {
   const cluster = await ReplicatedStore.create()

@@ -1,7 +1,7 @@
 /** Whole nodes in the simulator that share a ring, publish state and answer requests. */
 import { createNode, type HearsayNode, type NodeOptions, type Ring, type RingOptions } from '@hearsay/node'
 import type { HostProcess } from '@hearsay/simulator'
-import { Simulation } from '../../../../kit/simulation/simulation.ts'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
 
 export const KEYS = Array.from({ length: 128 }, (_, index) => index * 2 ** 25)
 

@@ -3,9 +3,9 @@
 // id, on the same disk.
 import { createNode, type NodeOptions, type RingOptions } from '@hearsay/node'
 import { type JoinOptions, Ring } from '@hearsay/ring'
+import { warningLogger } from '@hearsay/test-kit/simulation/loggers.ts'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
 import { describe, expect, it } from 'vitest'
-import { warningLogger } from '../../../../kit/simulation/loggers.ts'
-import { Simulation } from '../../../../kit/simulation/simulation.ts'
 
 const KEY = 'workers'
 const addressOf = (host: number): string => `10.0.0.${host + 1}:7946`

@@ -2,8 +2,8 @@
 // Method: whole nodes with a dataDir in the simulator. The expected ring is what the test has joined and not removed.
 import type { NodeOptions } from '@hearsay/node'
 import { defineRing, type JoinOptions, type Ring, ringDesc } from '@hearsay/ring'
+import { hostAddress } from '@hearsay/test-kit/simulation/hosts.ts'
 import { describe, expect, it } from 'vitest'
-import { hostAddress } from '../../../../kit/simulation/hosts.ts'
 import { Scene } from '../go/dskit-scene.ts'
 
 const MINUTE_MS = 60_000

@@ -2,11 +2,11 @@
 // Method: whole nodes in the simulator, which crash and restart on their hosts.
 import { KvStore } from '@hearsay/kv'
 import { createNode, type NodeOptions, type RingOptions } from '@hearsay/node'
+import { TokensFile } from '@hearsay/persistence/src/data-files.ts'
 import { type JoinOptions, Ring } from '@hearsay/ring'
+import { warningLogger } from '@hearsay/test-kit/simulation/loggers.ts'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
 import { describe, expect, it } from 'vitest'
-import { TokensFile } from '../../../../../packages/persistence/src/data-files.ts'
-import { warningLogger } from '../../../../kit/simulation/loggers.ts'
-import { Simulation } from '../../../../kit/simulation/simulation.ts'
 
 const KEY = 'workers'
 const HTTP_ADDRESS = '10.0.0.1:8080'

@@ -1,8 +1,8 @@
 // Goal: after a crash every key has one live owner, and requests that were never sent reach it. Method: whole nodes in
 // the simulator.
 import { createNode, ringDesc } from '@hearsay/node'
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { describe, expect, it } from 'vitest'
-import { nightlyOnly } from '../../../../../vitest.runs.ts'
 import { KEYS, RingCluster, type WorkerOptions } from './ring-cluster.ts'
 
 /** The options of the process that is started on a host for the `run`th time. */

@@ -2,10 +2,10 @@
 // Method: whole nodes with a dataDir in the simulator, which all stop before some start again.
 import type { NodeOptions } from '@hearsay/node'
 import type { JoinOptions, Ring } from '@hearsay/ring'
+import { RING } from '@hearsay/test-kit/go/dskit-situations.ts'
+import { upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { hostAddress } from '@hearsay/test-kit/simulation/hosts.ts'
 import { describe, expect, it } from 'vitest'
-import { RING } from '../../../../kit/go/dskit-situations.ts'
-import { upTo } from '../../../../kit/simulation/cluster.ts'
-import { hostAddress } from '../../../../kit/simulation/hosts.ts'
 import { Scene } from '../go/dskit-scene.ts'
 
 const MINUTE_MS = 60_000

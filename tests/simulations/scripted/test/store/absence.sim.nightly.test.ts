@@ -1,6 +1,7 @@
 // Goal: data deleted during a member's absence stays deleted, and no write is lost.
 // Method: whole nodes in the simulator, with the default retention of five minutes.
 
+import { growOnlySet } from '@hearsay/kv/test/grow-only-set.ts'
 import {
   counter,
   createNode,
@@ -12,13 +13,12 @@ import {
   register,
 } from '@hearsay/node'
 import type { Host, HostProcess } from '@hearsay/simulator'
+import { hostAddress } from '@hearsay/test-kit/simulation/hosts.ts'
+import { losesWrites } from '@hearsay/test-kit/simulation/leaving.ts'
+import { codeLogger } from '@hearsay/test-kit/simulation/loggers.ts'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { describe, expect, it } from 'vitest'
-import { growOnlySet } from '../../../../../packages/kv/test/grow-only-set.ts'
-import { nightlyOnly } from '../../../../../vitest.runs.ts'
-import { hostAddress } from '../../../../kit/simulation/hosts.ts'
-import { losesWrites } from '../../../../kit/simulation/leaving.ts'
-import { codeLogger } from '../../../../kit/simulation/loggers.ts'
-import { Simulation } from '../../../../kit/simulation/simulation.ts'
 
 const MINUTE_MS = 60_000
 const DAY_MS = 24 * 60 * MINUTE_MS

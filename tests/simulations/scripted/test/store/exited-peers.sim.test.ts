@@ -1,9 +1,9 @@
 // Goal: a peer that has visibly exited is not waited for, while a silent peer is, and so is the cluster of a job.
 // Method: whole nodes on virtual time. A crashed process closes its connections, and its host refuses new ones.
 import { defineKey, lastWriterMap, type NodeOptions, register } from '@hearsay/node'
+import { Cluster, type Member } from '@hearsay/test-kit/simulation/cluster.ts'
+import { losesWrites } from '@hearsay/test-kit/simulation/leaving.ts'
 import { describe, expect, it } from 'vitest'
-import { Cluster, type Member } from '../../../../kit/simulation/cluster.ts'
-import { losesWrites } from '../../../../kit/simulation/leaving.ts'
 
 const WARNING = 'HEARSAY_STORE_NOT_TRANSFERRED'
 const key = defineKey<number>('key')

@@ -2,9 +2,9 @@
 // `dataDir`. Method: whole nodes in the simulator, so that replication, anti-entropy, push/pulls and snapshots all have
 // their chance to bring a key back.
 import { counter, createNode } from '@hearsay/node'
+import { hostAddress } from '@hearsay/test-kit/simulation/hosts.ts'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
 import { expect, it } from 'vitest'
-import { hostAddress } from '../../../../kit/simulation/hosts.ts'
-import { Simulation } from '../../../../kit/simulation/simulation.ts'
 
 const RETENTION_MS = 60_000
 

@@ -1,11 +1,11 @@
 // Goal: a leave rejects exactly if a write is neither saved nor confirmed, and `problems()` lists a failing save.
 // Method: nodes and composed members on virtual time, whose disk fails every write with a given code.
 import { createNode, defineKey, type KvStore, lastWriterMap, type NodeOptions } from '@hearsay/node'
+import { DataDir } from '@hearsay/persistence'
 import type { HostProcess } from '@hearsay/simulator'
+import { Cluster, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { composed } from '@hearsay/test-kit/simulation/composed.ts'
 import { describe, expect, it } from 'vitest'
-import { DataDir } from '../../../../../packages/persistence/src/index.ts'
-import { Cluster, upTo } from '../../../../kit/simulation/cluster.ts'
-import { composed } from '../../../../kit/simulation/composed.ts'
 
 const PATH = '/data'
 const SAVED_MS = 6000

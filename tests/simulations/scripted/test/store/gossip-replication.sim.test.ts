@@ -1,9 +1,9 @@
 // Goal: with `replication: 'gossip'`, only gossip rounds and push/pulls carry the store, and the rest of a node keeps
 // working. Method: whole nodes on virtual time, with probes on.
 import { type NodeOptions, register } from '@hearsay/node'
+import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { scene } from '@hearsay/test-kit/simulation/sharding-scene.ts'
 import { describe, expect, it } from 'vitest'
-import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
-import { scene } from '../../../../kit/simulation/sharding-scene.ts'
 
 const classic = (intervalMs = 200, nodes = 3, pushPullMs = 30_000): NodeOptions => ({
   replication: 'gossip',

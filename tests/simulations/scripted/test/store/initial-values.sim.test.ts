@@ -1,8 +1,8 @@
 // Goal: startup code that writes a value if there is none does not replace the cluster's value.
 import { defineKey, type HearsayNode, lastWriterMap } from '@hearsay/node'
+import { Cluster } from '@hearsay/test-kit/simulation/cluster.ts'
+import { INITIAL_VALUES_CASES, wrongInitialValues } from '@hearsay/test-kit/simulation/initial-values.ts'
 import { expect, it } from 'vitest'
-import { Cluster } from '../../../../kit/simulation/cluster.ts'
-import { INITIAL_VALUES_CASES, wrongInitialValues } from '../../../../kit/simulation/initial-values.ts'
 
 it.each(INITIAL_VALUES_CASES)('the cluster keeps its values when $restart; dataDir: $hasDataDir', async (each) => {
   expect(await wrongInitialValues(each)).toEqual([])

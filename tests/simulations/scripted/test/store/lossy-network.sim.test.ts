@@ -2,9 +2,9 @@
 // without losing a write. Method: whole nodes whose packets are lost, duplicated and reordered, and whose links are cut
 // and healed at random.
 import { counter, lastWriterMap, orSet } from '@hearsay/node'
+import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { expect, it } from 'vitest'
-import { nightlyOnly } from '../../../../../vitest.runs.ts'
-import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
 
 const MEMBERS = 4
 const STEPS = 60

@@ -1,8 +1,8 @@
 // Goal: the store does not grow with the age of the cluster. Method: a rate limiter and a ban list on whole nodes,
 // whose stores are compared after the first rolling deploy and after many more.
 import { counter, lastWriterMap, orSet, register } from '@hearsay/node'
+import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import { expect, it } from 'vitest'
-import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
 
 const DEPLOYS = 20
 /** Tombstones are kept for five to ten minutes. */

@@ -1,8 +1,8 @@
 // Goal: a member that restarts at a new address gets the writes that are made while its peers still check the old one.
 // Method: whole nodes on virtual time. Periodic push/pulls are rare, so that they cannot hide a missed write.
 import { type NodeOptions, register } from '@hearsay/node'
+import { Cluster, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import { describe, expect, it } from 'vitest'
-import { Cluster, upTo } from '../../../../kit/simulation/cluster.ts'
 
 /** Enough writes, 100 ms apart, to outlast the checks of the old address. */
 const WRITE_COUNTS = { lan: 15, wan: 75 }

@@ -3,8 +3,8 @@
 import { type AnyValueType, KvStore, type LastWriterMap, type PlainValue } from '@hearsay/kv'
 import { lastWriterMap } from '@hearsay/node'
 import { partitionRingDesc, ringDesc } from '@hearsay/ring'
+import { type Member, trio, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import { describe, expect, it } from 'vitest'
-import { type Member, trio, upTo } from '../../../../kit/simulation/cluster.ts'
 
 const ENTRIES = 5000
 const UPDATES = 300

@@ -3,10 +3,10 @@
 import { randomBytes } from 'node:crypto'
 import { createNode, type NodeOptions, register } from '@hearsay/node'
 import { LoadBalancer } from '@hearsay/simulator'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
+import { runUntil } from '@hearsay/test-kit/simulation/time.ts'
 import type { Transport, TransportStream } from '@hearsay/transport'
 import { expect, it } from 'vitest'
-import { Simulation } from '../../../../kit/simulation/simulation.ts'
-import { runUntil } from '../../../../kit/simulation/time.ts'
 
 const KEYS = 60
 const VALUE_BYTES = 10_000

@@ -1,8 +1,8 @@
 // Goal: one stalled link does not slow the store's fallback for the next. All links share one acknowledgement timeout,
 // which a batch that has waited seconds for a relayed connection must not raise.
 import { register } from '@hearsay/node'
+import { Cluster } from '@hearsay/test-kit/simulation/cluster.ts'
 import { expect, it } from 'vitest'
-import { Cluster } from '../../../../kit/simulation/cluster.ts'
 
 const GOSSIP_INTERVAL_MS = 200
 

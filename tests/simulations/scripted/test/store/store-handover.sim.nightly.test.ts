@@ -3,15 +3,15 @@
 
 import { randomBytes } from 'node:crypto'
 import { KvStore } from '@hearsay/kv'
+import { MAX_COMPARED_KEYS } from '@hearsay/kv/src/anti-entropy/anti-entropy.ts'
+import { bucketOf, placeOf } from '@hearsay/kv/src/replica/digests.ts'
 import { lan, Memberlist } from '@hearsay/membership'
 import { lastWriterMap, type NodeOptions, register } from '@hearsay/node'
+import { Cluster, type Member, trio, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { losesWrites } from '@hearsay/test-kit/simulation/leaving.ts'
+import { Sidecar } from '@hearsay/test-kit/simulation/sidecar.ts'
+import { runs } from '@hearsay/vitest-config/runs'
 import { expect, it } from 'vitest'
-import { MAX_COMPARED_KEYS } from '../../../../../packages/kv/src/anti-entropy/anti-entropy.ts'
-import { bucketOf, placeOf } from '../../../../../packages/kv/src/replica/digests.ts'
-import { runs } from '../../../../../vitest.runs.ts'
-import { Cluster, type Member, trio, upTo } from '../../../../kit/simulation/cluster.ts'
-import { losesWrites } from '../../../../kit/simulation/leaving.ts'
-import { Sidecar } from '../../../../kit/simulation/sidecar.ts'
 
 const KEYS = 160
 const VALUE_BYTES = 10_000

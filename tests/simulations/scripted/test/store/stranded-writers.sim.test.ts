@@ -1,8 +1,8 @@
 // Goal: whenPropagated and leave() do not resolve for writes that end with their member, and are quiet if no other
 // member is meant to have them. Method: whole nodes on virtual time.
 import { createNode, type HearsayNode, type NodeOptions, register } from '@hearsay/node'
+import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
 import { describe, expect, it } from 'vitest'
-import { Simulation } from '../../../../kit/simulation/simulation.ts'
 
 const LOSS = { code: 'WRITES_UNCONFIRMED' }
 

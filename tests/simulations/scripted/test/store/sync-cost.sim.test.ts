@@ -3,9 +3,9 @@
 import { randomBytes } from 'node:crypto'
 import type { LastWriterMap, PlainValue } from '@hearsay/kv'
 import { lastWriterMap, register } from '@hearsay/node'
+import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { Sidecar } from '@hearsay/test-kit/simulation/sidecar.ts'
 import { expect, it } from 'vitest'
-import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
-import { Sidecar } from '../../../../kit/simulation/sidecar.ts'
 
 async function start(count: number) {
   const cluster = new Cluster()

@@ -4,8 +4,8 @@
 import { randomBytes } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import { defineStream } from '@hearsay/node'
+import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import { expect, it } from 'vitest'
-import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
 
 const transfer = defineStream('transfer')
 const DATA = randomBytes(600_000)

@@ -5,12 +5,12 @@ import { once } from 'node:events'
 import { type Duplex, PassThrough, Readable, Writable } from 'node:stream'
 import { buffer, text } from 'node:stream/consumers'
 import { finished, pipeline } from 'node:stream/promises'
+import { MAX_OPEN_STREAMS } from '@hearsay/messaging/src/streams/streams.ts'
+import { MAX_STREAM_WINDOW_BYTES } from '@hearsay/messaging/src/streams/windows.ts'
 import { defineKey, defineRing, defineStream, type NodeOptions, type StreamContext } from '@hearsay/node'
+import { Cluster, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { startComposed } from '@hearsay/test-kit/simulation/composed.ts'
 import { describe, expect, it } from 'vitest'
-import { MAX_OPEN_STREAMS } from '../../../../../packages/messaging/src/streams/streams.ts'
-import { MAX_STREAM_WINDOW_BYTES } from '../../../../../packages/messaging/src/streams/windows.ts'
-import { Cluster, upTo } from '../../../../kit/simulation/cluster.ts'
-import { startComposed } from '../../../../kit/simulation/composed.ts'
 
 const upload = defineStream('upload')
 const KEY = { encryptionKeys: Buffer.alloc(32, 7).toString('base64') }

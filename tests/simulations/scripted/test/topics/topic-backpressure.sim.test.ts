@@ -2,8 +2,8 @@
 // Method: whole nodes on virtual time.
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { PassThrough } from 'node:stream'
+import { type Cluster, type Member, trio, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import { describe, expect, it } from 'vitest'
-import { type Cluster, type Member, trio, upTo } from '../../../../kit/simulation/cluster.ts'
 
 const KIB = 1024
 const MIB = 1024 * KIB

@@ -1,7 +1,8 @@
 // Goal: publish never resolves for a message that a full queue drops, and other listeners still get the message.
 // Method: whole nodes on virtual time.
+
+import { type Cluster, type Member, trio, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import { describe, expect, it } from 'vitest'
-import { type Cluster, type Member, trio, upTo } from '../../../../kit/simulation/cluster.ts'
 
 const KIB = 1024
 const MIB = 1024 * KIB

@@ -1,8 +1,8 @@
 // Goal: a slow listener shares its capacity between publishers on its own member and on others, and a listener that
 // publishes keeps its throughput. Method: whole nodes on virtual time.
 import { AsyncLocalStorage } from 'node:async_hooks'
+import { type Cluster, trio, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import { expect, it } from 'vitest'
-import { type Cluster, trio, upTo } from '../../../../kit/simulation/cluster.ts'
 
 const padding = new Uint8Array(20 * 1024)
 const sleep = ({ world }: Cluster, ms: number) => new Promise<void>((resolve) => world.schedule(ms, resolve))

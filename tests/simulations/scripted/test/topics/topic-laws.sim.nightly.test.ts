@@ -1,9 +1,9 @@
 // Goal: whatever fails, a subscription gets each message once and in order, or a gap after the loss.
 // Method: four whole nodes on virtual time, with random calls and faults from a seed. TOPIC_SEEDS=500 runs more seeds.
 import type { Subscription } from '@hearsay/node'
+import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { runs } from '@hearsay/vitest-config/runs'
 import { expect, it } from 'vitest'
-import { runs } from '../../../../../vitest.runs.ts'
-import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
 
 const SEEDS = Number(process.env.TOPIC_SEEDS ?? runs(8, 2))
 const STEPS = 300

@@ -3,9 +3,9 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { PassThrough } from 'node:stream'
 import { defineTopic, type HearsayNode } from '@hearsay/node'
+import { type Cluster, type Member, trio, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { recorded } from '@hearsay/test-kit/simulation/seeds.ts'
 import { describe, expect, it } from 'vitest'
-import { type Cluster, type Member, trio, upTo } from '../../../../kit/simulation/cluster.ts'
-import { recorded } from '../../../../kit/simulation/seeds.ts'
 
 const kilobytes = (count: number) => new Uint8Array(count * 1024)
 const now = ({ process }: Member) => process.options.system.now()

@@ -1,9 +1,9 @@
 // Goal: a subscription misses nothing silently, and costs others nothing. Method: whole nodes on virtual time, with
 // pauses and partitions.
 import { defineTopic } from '@hearsay/node'
+import { Cluster, type Member, trio, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { nightlyOnly, runs } from '@hearsay/vitest-config/runs'
 import { describe, expect, it } from 'vitest'
-import { nightlyOnly, runs } from '../../../../../vitest.runs.ts'
-import { Cluster, type Member, trio, upTo } from '../../../../kit/simulation/cluster.ts'
 
 const metricsOf = ({ node }: Member) => node.metrics().messaging
 const kilobytes = (count: number) => new Uint8Array(count * 1024)

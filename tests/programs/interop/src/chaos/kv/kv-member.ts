@@ -1,9 +1,9 @@
 /** One member with a store: a process, dskit's or ours, in the namespace of one port of a network. */
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
-import { goBinary } from '../../../../../kit/go/go-build.ts'
-import { GoPeer } from '../../../../../kit/go/go-peer.ts'
-import { memberPort, type Network } from '../../../../../kit/namespaces/network.ts'
+import { goBinary } from '@hearsay/test-kit/go/go-build.ts'
+import { GoPeer } from '@hearsay/test-kit/go/go-peer.ts'
+import { memberPort, type Network } from '@hearsay/test-kit/namespaces/network.ts'
 import type { Operation } from './operation.ts'
 import { type View, viewOf } from './view.ts'
 

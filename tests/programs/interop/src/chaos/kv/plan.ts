@@ -1,6 +1,6 @@
 /** Sequences of faults for the store chaos runs. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Chance } from '../../../../../kit/chance.ts'
+import type { Chance } from '@hearsay/test-kit/chance.ts'
 import { isOurs, type KvCluster, kvNames } from './kv-cluster.ts'
 
 /** The faults by name. */

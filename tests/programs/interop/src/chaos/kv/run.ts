@@ -1,6 +1,6 @@
 /** One chaos run: six members execute a workload under faults, the cluster heals, and all stores are checked. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Chance } from '../../../../../kit/chance.ts'
+import { Chance } from '@hearsay/test-kit/chance.ts'
 import { Judge, type Problem } from './judge.ts'
 import { holds, isOurs, KvCluster, kvNames } from './kv-cluster.ts'
 import type { StoreTiming } from './kv-member.ts'

@@ -4,7 +4,7 @@
  * Go keeps its existing entry on a tie, so only the owner writes an entry, at most once every two seconds.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Chance } from '../../../../../kit/chance.ts'
+import type { Chance } from '@hearsay/test-kit/chance.ts'
 import type { Judge } from './judge.ts'
 import { holds, isOurs, type KvCluster, kvNames } from './kv-cluster.ts'
 import type { KvMember, ProofWanted } from './kv-member.ts'

@@ -1,6 +1,6 @@
 /** Scenarios with cut links: one-way cuts and partitions. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Fault, links, onLinks } from '../../../../../kit/namespaces/faults.ts'
+import { type Fault, links, onLinks } from '@hearsay/test-kit/namespaces/faults.ts'
 import { allNames, type Cluster, portOf } from '../cluster.ts'
 import type { Finding } from '../finding.ts'
 import { Watch } from '../watch.ts'

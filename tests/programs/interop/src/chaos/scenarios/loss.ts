@@ -1,6 +1,6 @@
 /** Every directed link loses a share of its packets, of streams as well. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { links, onLinks } from '../../../../../kit/namespaces/faults.ts'
+import { links, onLinks } from '@hearsay/test-kit/namespaces/faults.ts'
 import { allNames, type Cluster } from '../cluster.ts'
 import { enoughPackets, type Finding, judged } from '../finding.ts'
 import { Watch } from '../watch.ts'

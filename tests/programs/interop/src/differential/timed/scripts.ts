@@ -1,5 +1,5 @@
 /** Generates randomized scripts of each kind. The same seed produces the same script. */
-import { Chance } from '../../../../../kit/chance.ts'
+import { Chance } from '@hearsay/test-kit/chance.ts'
 import { USUAL_VERSIONS } from '../generate.ts'
 import type { Step } from '../steps.ts'
 import {

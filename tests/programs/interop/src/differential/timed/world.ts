@@ -2,7 +2,7 @@
  * Simulates the hosts around a member. The script determines whether they respond, identically for both
  * implementations.
  */
-import * as bytes from '../../../hostile/bytes.ts'
+import * as bytes from '@hearsay/interop/hostile/bytes.ts'
 import type { Dial, Observation, SentPacket, Subject } from '../observation.ts'
 import { DELAY_MS, type Script } from './script.ts'
 

@@ -1,0 +1,69 @@
+// Runs the command of a suite, and ends it if it hangs.
+
+import { spawn, spawnSync } from 'node:child_process'
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { delimiter, dirname, join } from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
+import { root } from '../bootstrap/checkout.mjs'
+import { nodeBinary } from '../bootstrap/node-binary.mjs'
+
+/** Ends the hangs that Vitest's timeouts cannot: a blocked worker, an import, a global setup or a plain script. */
+const SILENCE_TIMEOUT_MS = 9 * 60_000
+
+/**
+ * Runs a shell command. Resolves with its status, its output, and the report of each Vitest process that it started.
+ */
+export async function execute(
+  command,
+  { cwd = root, node = process.versions.node, silenceTimeoutMs = SILENCE_TIMEOUT_MS } = {},
+) {
+  const PATH = `${dirname(nodeBinary(node))}${delimiter}${process.env.PATH}`
+  const folder = mkdtempSync(join(tmpdir(), 'hearsay-gate-'))
+  const plain = { CI: 'true', TURBO_TELEMETRY_DISABLED: '1', NO_COLOR: '1', FORCE_COLOR: '0' }
+  const env = { ...process.env, ...plain, PATH, HEARSAY_GATE_REPORTS: folder }
+  try {
+    const child = spawn(command, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'], shell: true })
+    return {
+      ...(await supervise(child, silenceTimeoutMs)),
+      reports: readdirSync(folder).map((file) => JSON.parse(readFileSync(join(folder, file), 'utf8'))),
+    }
+  } finally {
+    rmSync(folder, { recursive: true, force: true })
+  }
+}
+
+async function supervise(child, silenceTimeoutMs) {
+  const streams = [child.stdout, child.stderr]
+  const chunks = []
+  let hasTimedOut = false
+  const watchdog = setTimeout(() => {
+    hasTimedOut = true
+    chunks.push(Buffer.from(`\nFAIL killed after ${silenceTimeoutMs / 1000} s without output\n`))
+    if (child.exitCode === null && child.signalCode === null) killTree(child.pid)
+    // An orphaned process may still hold the pipes open.
+    for (const stream of streams) stream.destroy()
+  }, silenceTimeoutMs)
+  for (const stream of streams)
+    stream.on('data', (chunk) => {
+      chunks.push(chunk)
+      watchdog.refresh()
+    })
+  const status = await new Promise((resolve) => child.on('close', (code, signal) => resolve(code ?? signal)))
+  clearTimeout(watchdog)
+  return {
+    status: hasTimedOut ? 'timeout' : status,
+    output: stripVTControlCharacters(Buffer.concat(chunks).toString('utf8')),
+  }
+}
+
+/** Kills a process and its descendants, including those in other process groups. */
+function killTree(pid) {
+  const { stdout } = spawnSync('pgrep', ['-P', `${pid}`], { encoding: 'utf8' })
+  try {
+    process.kill(pid, 'SIGKILL')
+  } catch (error) {
+    if (error.code !== 'ESRCH') throw error
+  }
+  for (const child of stdout?.match(/\d+/g) ?? []) killTree(Number(child))
+}

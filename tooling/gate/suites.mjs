@@ -1,0 +1,146 @@
+// The suites of each stage. tests/README.md describes them. Long suites come first, so that a lane's slots finish
+// together.
+
+import { randomInt } from 'node:crypto'
+import { OLDEST_NODE, SUPPORTED_NODES } from '../bootstrap/node-binary.mjs'
+
+/**
+ * @typedef {object} Suite
+ * @property {string} name
+ * @property {string} run A shell command.
+ * @property {'exclusive' | 'cpu' | 'realtime'} lane When it runs: see schedule.mjs.
+ * @property {string} [node] The version of Node.js.
+ * @property {boolean} [needsOnlyNode] Whether `npm run check` runs it.
+ * @property {number} [shown] The number of output lines that are printed if it passes.
+ */
+
+/** The version of Node.js for every suite that names no other. */
+export const DEFAULT_NODE = '24'
+
+/** @returns {Suite[]} */
+const inLane = (lane, suites) => suites.map((suite) => ({ ...suite, lane }))
+const withOnlyNode = (suite) => ({ ...suite, needsOnlyNode: true })
+const inFull = (suite) => ({ ...suite, name: `${suite.name}, in full`, run: `HEARSAY_TEST_RUNS=full ${suite.run}` })
+const simulate = (name, args) => ({ name, run: `npm run -s simulate -- ${args}`, shown: 30 })
+const bench = (name, args) => ({ name, run: `npm run bench -- ${args}`, shown: 40 })
+const buildPeers = (folder) =>
+  // With fewer garbage collections, the compiler fills an empty build cache sooner.
+  `GOGC=400 node --import ./tooling/vitest/register-hooks.mjs -e "(await import('./tests/programs/${folder}/src/build-peers.ts')).setup()"`
+
+// The gate runs a share of each of these suites, and the nightly stage runs them in full.
+const unit = { name: 'npm test', run: 'npm test', shown: 30 }
+const scenarios = { name: 'simulation tests', run: 'npm run test:simulations -- --maxWorkers=1' }
+const realtime = { name: 'real-time tests', run: 'npm run test:realtime' }
+const peers = { name: 'Go peers and servers', run: ['interop', 'databases'].map(buildPeers).join(' && ') }
+const oracles = { name: 'oracles in Go', run: 'npm run interop -- .sim. --maxWorkers=1' }
+const interop = { name: 'interop', run: `npm run interop -- --exclude '**/*.sim.*'`, shown: 40 }
+const networkFaults = { name: 'network faults', run: 'npm run interop -- --root chaos', shown: 40 }
+const processes = { name: 'real processes', run: 'npx vitest run --root tests/programs/deployment' }
+const databases = { name: 'real databases', run: 'npm run databases', shown: 40 }
+const socketIo = { name: 'Socket.IO beside the Redis adapters', run: 'npx vitest run --root tests/programs/socket-io' }
+const browser = { name: 'browser', run: 'node tests/programs/browser/main.mjs' }
+const releasedData = {
+  name: 'types and data of releases',
+  // One file has about 700 simulations. The default reporter prints nothing until it ends, which looks like a hang.
+  run: 'npm run test:released -- --project=simulations --maxWorkers=1 --reporter=verbose',
+}
+const releasedPrograms = { name: 'programs of releases', run: 'npm run test:released -- --project=realtime' }
+
+/** Decides whether a change can land. The list is fixed, so that its meaning does not depend on the change. */
+const gate = [
+  ...inLane('exclusive', [withOnlyNode(unit)]),
+  ...inLane('cpu', [
+    peers,
+    withOnlyNode(scenarios),
+    withOnlyNode(simulate('sampled simulations', 'sample')),
+    { name: 'installing the packages', run: 'node tests/install/main.mjs install' },
+    releasedData,
+    simulate('costs beside the release', 'routine --compare --seeds 2'),
+    oracles,
+    withOnlyNode({ name: 'types', run: 'npm run -s typecheck' }),
+    withOnlyNode({ name: 'lint', run: 'npm run -s lint' }),
+    withOnlyNode({ name: 'generated files', run: 'npm run -s generate -- --check' }),
+  ]),
+  ...inLane('realtime', [
+    interop,
+    networkFaults,
+    processes,
+    { name: 'running the packages', run: 'node tests/install/main.mjs run', shown: 40 },
+    databases,
+    withOnlyNode(realtime),
+    withOnlyNode({ name: 'the manual and the examples', run: 'npm run test:manual' }),
+    browser,
+    releasedPrograms,
+    socketIo,
+  ]),
+]
+
+/** Everything else, with fixed seeds. */
+const nightly = [
+  // Starved of CPU time, a cluster of etcd elects no leader.
+  ...inLane('exclusive', [unit, peers, databases].map(inFull)),
+  ...inLane('cpu', [
+    { name: 'ways to install', run: 'node tests/install/installs.mjs', shown: 70 },
+    inFull(scenarios),
+    { name: 'packages on every runtime', run: 'node tests/install/main.mjs --full' },
+    inFull(releasedData),
+    simulate('routine operation beside the release', 'routine --released --seeds 24'),
+    simulate('further costs beside the release', 'routine --compare --from 3 --seeds 22'),
+    simulate('longer simulations', 'sample --nightly'),
+    { name: 'Node.js for Windows under Wine', run: 'node tests/install/platforms/wine.mjs', shown: 40 },
+    { name: 'release to a local registry', run: 'node tests/install/release.mjs --manual', shown: 40 },
+    { name: 'demo and npm test from a source archive', run: `node tests/install/archive.mjs ${OLDEST_NODE}` },
+    inFull(oracles),
+    simulate('mutants', 'mutants'),
+    { name: 'pnpm and turbo commands', run: 'node tests/install/workspace.mjs' },
+    { name: "the README's quick start", run: 'node tests/install/readme.mjs' },
+    bench('benchmarks', '--quick --only lzw,claims,memory'),
+    { name: 'fuzzing', run: 'npm run -s fuzz' },
+    { name: 'recorded vectors', run: 'node tests/programs/interop/src/record-vectors.mjs --check' },
+    { name: 'website and its layout', run: 'node tooling/generate/site.mjs && node tests/programs/browser/manual.mjs' },
+  ]),
+  ...inLane('realtime', [
+    { name: 'restarts beside dskit', run: 'npm run interop -- --root restarts', shown: 70 },
+    ...[networkFaults, processes, interop, releasedPrograms, realtime, socketIo, browser].map(inFull),
+    inFull({ name: 'rooms in a browser', run: 'npx vitest run --root tests/programs/browser/rooms' }),
+    bench('gossip settings beside dskit', '--gossip --quick'),
+    bench('streams beside TLS', '--streams --quick'),
+    bench('failover beside memberlist', '--failover --quick'),
+    ...SUPPORTED_NODES.filter((node) => node !== DEFAULT_NODE).map((node) => ({
+      name: `servers under load on Node.js ${node}`,
+      run: 'npm run test:realtime -- daemon.realtime mounting accept-backlog',
+      node,
+    })),
+    { name: 'demo in a terminal', run: 'node tests/programs/terminal/demo.mjs', shown: 25 },
+    { name: 'socket tests on a Mac-like network', run: 'node tests/install/platforms/socket-tests.mjs' },
+    { name: '30 members on one machine', run: 'npm run -s scale -- crowd --nodes 30 --processes 2 --minutes 0.25' },
+    { name: 'lazy loading on Node.js 22.2', run: 'node tests/install/platforms/without-get-builtin-module.mjs' },
+    { name: 'demo as JSON', run: 'npm run -s demo -- --once --json' },
+    { name: 'completion in shells', run: 'node tests/programs/terminal/completion.mjs' },
+  ]),
+]
+
+/** Leaves room for a billion consecutive seeds within 31 bits. */
+const seed = randomInt(2 ** 30)
+const withSeed = (suite) => ({ ...suite, run: `HEARSAY_TEST_SEED=${seed} ${suite.run}` })
+
+/** Looks for new faults with a random seed, which each command contains, so that it can be repeated. */
+const explore = [
+  ...inLane('exclusive', [withSeed(inFull(unit))]),
+  ...inLane('cpu', [
+    withSeed(inFull(scenarios)),
+    simulate('random simulations', `sample --explore ${seed}`),
+    withSeed(inFull(oracles)),
+    { name: 'fuzzing', run: `npm run -s fuzz -- --minutes 0.5 --seed ${seed}` },
+  ]),
+  // In real time, a seed repeats the choices of a run, but not its timing.
+  ...inLane('realtime', [
+    withSeed({ name: 'stores under network faults', run: 'npm run interop -- --root chaos kv.test' }),
+    withSeed(inFull({ name: 'malformed input', run: 'npm run interop -- hostile' })),
+    withSeed(inFull({ name: 'durable sharding', run: 'npx vitest run --root tests/programs/deployment durable' })),
+    withSeed(inFull({ name: 'a scheduled job', run: 'npm run databases -- nightly-job' })),
+  ]),
+]
+
+/** @type {Readonly<Record<string, readonly Suite[]>>} */
+export const stages = { gate, nightly, explore, check: gate.filter(({ needsOnlyNode }) => needsOnlyNode) }

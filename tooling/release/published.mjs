@@ -1,0 +1,26 @@
+// The published packages of a checkout.
+
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+/** The packages of a checkout that are published, with their folders, and without the export for the workspace. */
+export function published(root) {
+  return ['packages', 'apps'].flatMap((parent) =>
+    readdirSync(join(root, parent))
+      .map((name) => join(root, parent, name))
+      .filter((folder) => existsSync(join(folder, 'package.json')))
+      .map((folder) => ({ folder, ...JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) }))
+      .filter((each) => !each.private)
+      .map(({ exports: { './*.ts': _, ...exports }, ...manifest }) => ({ ...manifest, exports })),
+  )
+}
+
+const oursAmong = ({ dependencies = {} }) => Object.keys(dependencies).filter((name) => name.startsWith('@hearsay/'))
+
+/** Returns the named packages and their transitive workspace dependencies. */
+export function withDependencies(names, manifestOf) {
+  const needed = new Set(names)
+  // Iterating over a Set also visits the elements that are added during the loop.
+  for (const each of needed) for (const other of oursAmong(manifestOf(each))) needed.add(other)
+  return needed
+}
