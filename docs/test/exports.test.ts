@@ -98,14 +98,13 @@ it('no entry point exports a value as a type only', async () => {
   expect(hidden).toEqual([])
 }, 60_000)
 
-it('every published package has the scripts that make `npm pack` produce a standalone tarball', () => {
+it('every published package has the script that makes `npm pack` produce a standalone tarball', () => {
   const scripts = ['packages', 'apps'].flatMap((parent) =>
     readdirSync(join(root, parent)).flatMap((folder) => {
       const file = join(root, parent, folder, 'package.json')
       const manifest = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : { private: true }
-      return manifest.private ? [] : [[manifest.name, manifest.scripts.prepack, manifest.scripts.postpack]]
+      return manifest.private ? [] : [[manifest.name, manifest.scripts.postpack]]
     }),
   )
-  const command = 'node ../../tooling/release/pack.mjs'
-  expect(scripts).toEqual(scripts.map(([name]) => [name, `${command} --before`, `${command} --after`]))
+  expect(scripts).toEqual(scripts.map(([name]) => [name, 'node ../../tooling/release/pack.mjs --replace']))
 })

@@ -39,9 +39,10 @@ export function run(file, args, cwd, more = {}) {
  * @param {string} file
  * @param {string[]} args
  * @param {string} [cwd]
+ * @param {NodeJS.ProcessEnv} [more] Further environment variables.
  */
-export function runAttached(file, args, cwd = root) {
-  const { status, error } = spawn(file, args, { cwd, env, stdio: 'inherit' })
+export function runAttached(file, args, cwd = root, more = {}) {
+  const { status, error } = spawn(file, args, { cwd, env: { ...env, ...more }, stdio: 'inherit' })
   if (error) throw error
   if (status !== 0) process.exit(status ?? 1)
 }

@@ -5,15 +5,15 @@
 //   npm run pack -- --branch packed      branches that are installed from a git URL: `packed` is @hearsay/node with
 //                                        both commands, and `packed-lease` and so on are the others; with --repository
 //                                        DIR in another repository
-//   node tooling/release/pack.mjs --here         replaces a package manager's clone with the package, for tooling/release/prepare.mjs
 //
-// `npm pack` in the folder of a package runs this script with --before and with --after.
+// The packages are staged in a temporary folder. Two more options are for package managers: prepare.mjs passes --here
+// to replace a temporary clone with the package, and a package's `postpack` script passes --replace.
 
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { basename, join, relative, sep } from 'node:path'
+import { basename, join, relative, resolve, sep } from 'node:path'
 import { parseArgs } from 'node:util'
-import { root } from '../bootstrap/checkout.mjs'
+import { root, say } from '../bootstrap/checkout.mjs'
 import { run } from '../bootstrap/commands.mjs'
 import { install } from '../bootstrap/install.mjs'
 import { commitFolder } from './branch.mjs'
@@ -21,7 +21,7 @@ import { buildInClone } from './clone.mjs'
 import { published } from './published.mjs'
 import { linkToRepository } from './readme.mjs'
 import { repositoryOf } from './repository.mjs'
-import { CODE, unpackedPackages, writeStandalone } from './standalone.mjs'
+import { unpackedPackages, writeStandalone } from './standalone.mjs'
 import { isTemporaryClone } from './temporary-clone.mjs'
 
 const { values } = parseArgs({
@@ -29,21 +29,12 @@ const { values } = parseArgs({
     branch: { type: 'string' },
     repository: { type: 'string', default: root },
     here: { type: 'boolean' },
-    before: { type: 'boolean' },
-    after: { type: 'boolean' },
+    replace: { type: 'boolean' },
   },
 })
-const here = process.cwd()
-/** Backup of the package's manifest, kept while `npm pack` reads a generated one. */
-const manifestOfSource = join(root, '.hearsay', `${basename(here)}.package.json`)
-// pnpm calls the same scripts, and writes a manifest for the registry by itself.
-const isNpm = process.env.npm_config_user_agent?.startsWith('npm/') ?? false
 
-if (values.after) {
-  if (isNpm) restore()
-} else if (values.before) {
-  if (isNpm) await replace()
-} else if (values.here) await packHere()
+if (values.replace) await replaceTarball()
+else if (values.here) await packHere()
 else if (values.branch) await writeBranches(values.branch, values.repository)
 else await packAll()
 
@@ -52,16 +43,12 @@ async function packAll() {
   await withPackages(
     published(root).map(({ name }) => name),
     (packages, work) => {
-      const folders = Object.keys(packages).map((name) => {
-        const folder = join(work, 'standalone', basename(name))
-        writeStandalone(packages, name, folder)
-        return folder
-      })
+      const names = Object.keys(packages)
       rmSync(target, { recursive: true, force: true })
       mkdirSync(target)
-      run('npm', ['pack', '--silent', '--pack-destination', target, ...folders], work)
+      packStandalone(packages, names, work, target)
       const tarball = (name) => join(target, `hearsay-${name}-${packages[`@hearsay/${name}`].manifest.version}.tgz`)
-      console.log(`${folders.length} packages are in ${target}. For createNode(), run this in your project:
+      console.log(`${names.length} packages are in ${target}. For createNode(), run this in your project:
 
   npm install "${tarball('node')}"
 
@@ -106,20 +93,32 @@ async function writeBranches(branch, repository) {
   )
 }
 
-async function replace() {
-  // A backup exists if the previous run was interrupted.
-  if (existsSync(manifestOfSource)) restore()
+/**
+ * npm packs a package's manifest as it is, with `workspace:` versions that nobody can install. This overwrites its
+ * tarball with the standalone package. pnpm resolves those versions itself.
+ */
+async function replaceTarball() {
+  const { npm_config_user_agent = '', npm_command, npm_config_dry_run, npm_config_pack_destination = '.' } = process.env
+  if (!npm_config_user_agent.startsWith('npm/')) return
+  if (npm_command === 'publish') {
+    say('nothing was published. To publish the packages, run this in the root: npm run release')
+    process.exit(1)
+  }
+  if (npm_config_dry_run === 'true') return
   const { name } = JSON.parse(readFileSync('package.json', 'utf8'))
-  await withPackages([name], (packages) => {
-    mkdirSync(join(root, '.hearsay'), { recursive: true })
-    copyFileSync('package.json', manifestOfSource)
-    writeStandalone(packages, name, here)
-  })
+  const target = resolve(process.env.INIT_CWD, npm_config_pack_destination)
+  await withPackages([name], (packages, work) => packStandalone(packages, [name], work, target))
+  say('the tarball now holds the standalone package, and not the files that npm lists.')
 }
 
-function restore() {
-  renameSync(manifestOfSource, 'package.json')
-  for (const file of [CODE, 'LICENSE']) rmSync(file, { recursive: true, force: true })
+/** Writes the tarballs of the named packages to the folder `target`. */
+function packStandalone(packages, names, work, target) {
+  const folders = names.map((name) => {
+    const folder = join(work, 'standalone', basename(name))
+    writeStandalone(packages, name, folder)
+    return folder
+  })
+  run('npm', ['pack', '--silent', '--pack-destination', target, ...folders], work)
 }
 
 /** Installs and builds as needed, then calls `use` with the named packages and their workspace dependencies. */

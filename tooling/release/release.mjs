@@ -1,7 +1,8 @@
 // Builds a clean checkout, and publishes every package whose version is not in the registry yet. `--dry-run` does
 // everything except publishing, and lists the contents of each package. `--registry=URL` overrides npm's registry.
 
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join, relative, sep } from 'node:path'
 import { parseArgs } from 'node:util'
 import { root, say } from '../bootstrap/checkout.mjs'
@@ -10,6 +11,7 @@ import { install } from '../bootstrap/install.mjs'
 import { published } from './published.mjs'
 import { linkToRepository } from './readme.mjs'
 import { repositoryOf } from './repository.mjs'
+import { unpackedPackages } from './standalone.mjs'
 
 const flags = parseFlags()
 // npm consumes the flag in `npm run release --dry-run`, and passes it as a variable.
@@ -34,17 +36,17 @@ else if (!repository.files)
 
 // Bypasses the cache, because restoring from it leaves the files of other builds in `dist`.
 runAttached('turbo', ['run', 'build', '--force', '--output-logs=errors-only'])
-if (repository) {
-  const folders = published(root).map(({ folder }) => folder)
-  restoreOnExit(folders.flatMap((folder) => [join(folder, 'package.json'), join(folder, 'README.md')]))
-  for (const folder of folders) nameRepository(folder)
-}
-const publish = isRehearsal
+const workspace = stage()
+const [command, ...args] = isRehearsal
   ? ['pnpm', '--recursive', 'publish', '--dry-run', '--no-git-checks', '--access=public']
   : ['changeset', 'publish']
 say(`${isRehearsal ? 'rehearsing a release' : 'publishing'} to ${new URL(registry).origin} …`)
-// Changesets ignores the registry of an .npmrc, and would use the public one. `npm exec` passes it as a variable.
-runAttached('npm', ['exec', '--yes=false', `--registry=${registry}`, '--', ...publish])
+runAttached(command, args, workspace, {
+  // Changesets ignores the registry of an .npmrc, and would use the public one.
+  npm_config_registry: registry,
+  // Changesets tags each package that it has published.
+  GIT_DIR: run('git', ['rev-parse', '--absolute-git-dir'], root).trim(),
+})
 
 /** Refuses unknown arguments, because a mistyped `--dry-run` would publish for good. */
 function parseFlags() {
@@ -78,27 +80,31 @@ function pendingChangesets() {
   )
 }
 
-/**
- * Keeps the checkout clean, so that a failed or interrupted release can be repeated.
- *
- * @param {string[]} files
- */
-function restoreOnExit(files) {
-  const originals = files.map((file) => [file, readFileSync(file)])
-  process.on('exit', () => {
-    for (const [file, content] of originals) writeFileSync(file, content)
-  })
+/** Returns a temporary workspace with the packages as they are published, so that the checkout is never edited. */
+function stage() {
+  const work = mkdtempSync(join(tmpdir(), 'hearsay-release-'))
+  process.on('exit', () => rmSync(work, { recursive: true, force: true }))
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(1))
-}
 
-/** @param {string} folder */
-function nameRepository(folder) {
-  const file = join(folder, 'package.json')
-  const manifest = JSON.parse(readFileSync(file, 'utf8'))
-  const directory = relative(root, folder).replaceAll(sep, '/')
-  manifest.repository = { type: 'git', url: repository.url, directory }
-  writeFileSync(file, `${JSON.stringify(manifest, undefined, 2)}\n`)
-  linkToRepository(join(folder, 'README.md'), directory, repository)
+  const { packageManager } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+  writeFileSync(join(work, 'package.json'), JSON.stringify({ private: true, packageManager }))
+  writeFileSync(join(work, 'pnpm-workspace.yaml'), 'packages: [packages/*]\nmanagePackageManagerVersions: false\n')
+  for (const settings of ['.changeset', '.npmrc'])
+    if (existsSync(join(root, settings))) cpSync(join(root, settings), join(work, settings), { recursive: true })
+
+  const sources = published(root)
+  const names = sources.map(({ name }) => name)
+  const packages = unpackedPackages(names, join(work, 'packages'))
+  for (const source of sources) {
+    // The scripts and the development dependencies belong to the checkout.
+    const { scripts, devDependencies, ...manifest } = packages[source.name].manifest
+    const { folder } = packages[source.name]
+    const directory = relative(root, source.folder).replaceAll(sep, '/')
+    if (repository) manifest.repository = { type: 'git', url: repository.url, directory }
+    writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifest, undefined, 2)}\n`)
+    linkToRepository(join(folder, 'README.md'), directory, repository)
+  }
+  return work
 }
 
 /** @param {string} reason */

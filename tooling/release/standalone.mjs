@@ -9,7 +9,7 @@ import { run } from '../bootstrap/commands.mjs'
 import { published, withDependencies } from './published.mjs'
 
 /** The folder for bundled code, with one subfolder per package. */
-export const CODE = 'bundled'
+const CODE = 'bundled'
 
 /** Matches a `@hearsay/...` module specifier after `from` or `import`. */
 const imported = /(\b(?:from|import)\s*\(?\s*["'])(@hearsay\/[\w.-]+)(\/[\w./-]+)?(?=["'])/g
@@ -28,7 +28,7 @@ export function unpackedPackages(names, work) {
   const filters = [...needed].map(
     (name) => `--filter=./${relative(root, sources.get(name).folder).replaceAll(sep, '/')}`,
   )
-  // The packages' scripts act only for `npm pack`, and would start two processes each.
+  // The packages' scripts act only for `npm pack`, and would start a process each.
   run('pnpm', ['--recursive', ...filters, '--config.ignore-scripts=true', 'pack', '--pack-destination', work], root)
   // Loaded on demand, because scripts import this module before they install the dependencies.
   const tar = createRequire(import.meta.url)('tar')
