@@ -1,6 +1,7 @@
 // Goal: a released member gets every heartbeat of a large ring, although current members pause them among themselves.
+
+import { RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it } from 'vitest'
-import { RELEASE } from '../../kit/releases.ts'
 import { MixedCluster } from '../mixed-cluster.ts'
 
 it('a released member that joins a large ring sees recent heartbeats', async () => {

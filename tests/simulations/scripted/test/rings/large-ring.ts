@@ -1,8 +1,8 @@
 /** Whole nodes in one ring that is large enough for its heartbeats to pause. */
 import type { HearsayNode, NodeOptions, Ring, RingOptions } from '@hearsay/node'
 import { ringDesc } from '@hearsay/ring'
-import { ByteCounter } from '../../../../kit/simulation/byte-counter.ts'
-import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
+import { ByteCounter } from '@hearsay/test-kit/simulation/byte-counter.ts'
+import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 
 export interface Worker extends Member {
   readonly ring: Ring
