@@ -20,15 +20,7 @@ jobs:
           apt-get install -y --no-install-recommends ca-certificates git netbase procps
       - uses: actions/checkout@v5
         with: { fetch-depth: 0 }
-      # The folder belongs to the host's user, so git would refuse it.
-      - run: chown root:root .
-      # Its cache would need pnpm, which is not installed yet.
-      - uses: actions/setup-node@v5
-        with: { node-version: 24, package-manager-cache: false }
-      - uses: actions/setup-go@v6
-        with: { go-version: stable, cache: false }
-      - uses: mamba-org/setup-micromamba@v2
-        with: { micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none, generate-run-shell: false }
+      - uses: ./.github/actions/prerequisites
       - run: bash .ci/run
   # The README's two commands, in each system's own shell and in a path with a space.
   readme:

@@ -3,5 +3,5 @@ import { defineProject } from 'vitest/config'
 
 export default defineProject({
   ...shared,
-  test: { ...nativeSources, name: 'feature-flags', testTimeout: 300_000, hookTimeout: 300_000 },
+  test: { ...nativeSources, name: 'example-feature-flags', testTimeout: 300_000, hookTimeout: 300_000 },
 })

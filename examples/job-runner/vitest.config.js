@@ -3,5 +3,5 @@ import { defineProject } from 'vitest/config'
 
 export default defineProject({
   ...shared,
-  test: { ...nativeSources, name: 'job-runner', testTimeout: 300_000, hookTimeout: 300_000 },
+  test: { ...nativeSources, name: 'example-job-runner', testTimeout: 300_000, hookTimeout: 300_000 },
 })

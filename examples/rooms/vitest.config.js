@@ -1,4 +1,4 @@
 import { nativeSources, shared, usual } from '@hearsay/vitest-config'
 import { defineProject } from 'vitest/config'
 
-export default defineProject({ ...shared, test: { ...nativeSources, ...usual, name: 'rooms' } })
+export default defineProject({ ...shared, test: { ...nativeSources, ...usual, name: 'example-rooms' } })

@@ -5,7 +5,7 @@ export default defineProject({
   ...shared,
   test: {
     ...nativeSources,
-    name: 'socket.io-chat',
+    name: 'example-socket.io-chat',
     include: ['test/*.test.js'],
     testTimeout: 300_000,
     hookTimeout: 300_000,

@@ -1,9 +1,9 @@
 // Runs a stage of the project's checks, which gate/suites.mjs lists.
 //
-//   node tooling/gate/main.mjs            the gate, which decides whether a change can land
-//   node tooling/gate/main.mjs nightly    everything else, with fixed seeds
-//   node tooling/gate/main.mjs explore    random seeds
-//   node tooling/gate/main.mjs check      the part of the gate that needs only Node.js
+//   npm run gate            the gate, which decides whether a change can land
+//   npm run gate nightly    everything else, with fixed seeds
+//   npm run gate explore    random seeds
+//   npm run gate check      the part of the gate that needs only Node.js
 //
 // The output ends with the slowest suites, the commands that replay failures, the names of flaky and failed tests, and
 // one line with the totals.

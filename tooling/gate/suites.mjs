@@ -10,7 +10,7 @@ import { OLDEST_NODE, SUPPORTED_NODES } from '../bootstrap/node-binary.mjs'
  * @property {string} run A shell command.
  * @property {'exclusive' | 'cpu' | 'realtime'} lane When it runs: see schedule.mjs.
  * @property {string} [node] The version of Node.js.
- * @property {boolean} [needsOnlyNode] Whether `npm run check` runs it.
+ * @property {boolean} [needsOnlyNode] Whether the stage `check` runs it.
  * @property {number} [shown] The number of output lines that are printed if it passes.
  */
 
@@ -59,7 +59,8 @@ const gate = [
     oracles,
     withOnlyNode({ name: 'types', run: 'npm run -s typecheck' }),
     withOnlyNode({ name: 'lint', run: 'npm run -s lint' }),
-    withOnlyNode({ name: 'generated files', run: 'npm run -s generate -- --check' }),
+    // Without turbo, which would restore its cached pages while other suites read them.
+    withOnlyNode({ name: 'generated files', run: 'npm run -s generate:root -- --check' }),
   ]),
   ...inLane('realtime', [
     interop,

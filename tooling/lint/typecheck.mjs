@@ -4,7 +4,6 @@ import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { root } from '../bootstrap/checkout.mjs'
-import { install } from '../bootstrap/install.mjs'
 
 /** The root project, and those that need other compiler options. */
 const ALL_PROJECTS = ['.', 'packages/admin/page', 'apps/demo/page', 'examples/rooms']
@@ -15,7 +14,6 @@ if (unknown !== undefined) {
   console.error(`hearsay: "${unknown}" has no tsconfig.json. Name a package's folder, such as packages/kv.`)
   process.exit(2)
 }
-await install()
 const compiler = join(root, 'node_modules/typescript7/bin/tsc')
 for (const folder of folders) {
   const { status } = spawnSync(process.execPath, [compiler, '-p', folder], { cwd: root, stdio: 'inherit' })

@@ -46,7 +46,7 @@ async function renew({ name, folder, command, env, missesBands }) {
   const modifiedAt = () => statSync(page, { throwIfNoEntry: false })?.mtimeMs
   const before = modifiedAt()
   const started = performance.now()
-  const { status, missed } = await measure(['tooling/bootstrap/run.mjs', ...command], {
+  const { status, missed } = await measure('npm', ['run', '-s', command[0], '--', ...command.slice(1)], {
     cwd: root,
     env: { ...process.env, ...env },
   })

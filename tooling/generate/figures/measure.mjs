@@ -8,14 +8,15 @@ import { createInterface } from 'node:readline'
 const MISSED_AIM = /^missed aim: |, target .*: missed$| is outside of /
 
 /**
- * Runs Node.js with `args`, and passes its output on.
+ * Runs a program, and passes its output on.
  *
+ * @param {string} file
  * @param {string[]} args
  * @param {{ cwd?: string, env?: NodeJS.ProcessEnv }} [options]
  * @returns {Promise<{ status: number | null, missed: string[] }>}
  */
-export async function measure(args, options) {
-  const child = spawn(process.execPath, args, { ...options, stdio: ['inherit', 'pipe', 'pipe'] })
+export async function measure(file, args, options) {
+  const child = spawn(file, args, { ...options, stdio: ['inherit', 'pipe', 'pipe'] })
   const missed = []
   for (const stream of ['stdout', 'stderr']) {
     child[stream].pipe(process[stream], { end: false })

@@ -4,7 +4,7 @@
  * @typedef {object} Part
  * @property {string} name The page that it writes, without folder and extension.
  * @property {string} folder The page's folder within tests/measurements.
- * @property {string[]} command Arguments of tooling/bootstrap/run.mjs.
+ * @property {string[]} command A script of the root, and its arguments.
  * @property {'real-time' | 'simulated'} clock Real-time parts need an idle machine.
  * @property {boolean} [isQuoted] Whether the README or docs/performance.md quotes the page.
  * @property {boolean} [missesBands] The command exits with 1 for differences from a paper, which its page explains.

@@ -23,7 +23,7 @@ it.each([0, 1])('the missed aims of a part that exits with %i are collected from
   const [bench] = missedAims([{ what: 'writes', ratio: 1.1, aim: { most: 1 } }])
   const experiment = 'E1: ours, joins: 3, target 2: missed'
   const script = `console.error('${bench}'); console.log('done\\n${experiment}'); process.exitCode = ${status}`
-  const result = await measure(['-e', script])
+  const result = await measure(process.execPath, ['-e', script])
   expect([result.status, result.missed.sort()]).toEqual([status, [experiment, bench]])
 })
 
