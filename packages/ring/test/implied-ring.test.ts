@@ -22,7 +22,7 @@ it('dates a paused heartbeat by its member, or by the end of the pause without m
     unpaused: paused(1, START, 0),
   })
   const ages = (view: RingView) => view.instances.map(({ heartbeatAtMs }) => (now - heartbeatAtMs) / 1000)
-  expect(ages(new RingView(entries, now, { silences: { version: 0, silentSince } }))).toEqual([5, 35, 200, 200, 200])
+  expect(ages(new RingView(entries, now, { silences: { version: 0, silentSince } }))).toEqual([5, 45, 200, 200, 200])
   expect(ages(new RingView(entries, now))).toEqual([80, 80, 80, 200, 200])
 })
 

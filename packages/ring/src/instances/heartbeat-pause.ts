@@ -14,6 +14,9 @@ const PAUSE_SECONDS_PER_INSTANCE = 2
 /** The longest pause that an entry may state, in seconds. */
 const MAX_PAUSE_SECONDS = 15_360
 
+/** Time from the last heartbeat that a member would have written until it is suspected: a period, and some probes. */
+const SUSPECTED_AFTER_MS = HEARTBEAT_PERIOD_MS + 10_000
+
 /** What membership knows of the members that run instances. */
 export interface MemberSilences {
   /** Changes whenever a result of `silentSince` does. */
@@ -68,9 +71,8 @@ export const periodStartMs = (wallNow: number): number => wallNow - (wallNow % H
 export function impliedHeartbeatMs(entry: InstanceDesc, wallNow: number, silences: MemberSilences | undefined): number {
   const writtenMs = Number(entry.timestamp) * 1000
   if (pauseOf(entry) === 0) return writtenMs
-  // A member is suspected some seconds after it has stopped, and its last heartbeat would have preceded that.
   const untilMs = silences
-    ? (silences.silentSince(markIn(entry.versions)!) ?? 0) - HEARTBEAT_PERIOD_MS
+    ? (silences.silentSince(markIn(entry.versions)!) ?? 0) - SUSPECTED_AFTER_MS
     : pauseEndMs(entry)
   return Math.max(writtenMs, Math.min(untilMs, periodStartMs(wallNow)))
 }

@@ -8,6 +8,7 @@ import type { Cost, SizingOrders } from './sizing-process.ts'
 const COLUMNS = [
   'agreed after, ms',
   'sent, kB',
+  'CPU time, ms',
   'push/pulls',
   'dials',
   'open connections',
@@ -26,7 +27,14 @@ export async function sizing(
   for (const count of sizes)
     await simulate({ bundle: built('current'), count, seed: 1, ...orders }, (cost) => {
       const title = `${grouped(count)} members, ${cost.phase}`
-      const figures = [cost.sentBytes / 1000, cost.pushPulls, cost.dials, cost.connections, cost.memoryBytes / 1e6]
+      const figures = [
+        cost.sentBytes / 1000,
+        cost.cpuMs,
+        cost.pushPulls,
+        cost.dials,
+        cost.connections,
+        cost.memoryBytes / 1e6,
+      ]
       const agreed = cost.agreedAfterMs === undefined ? '' : grouped(cost.agreedAfterMs)
       rows.set(title, [title, agreed, ...figures.map((value) => figure(value, 2)), `${cost.warnings}`])
       report(section, table([{ heading: 'phase', align: 'left' }, ...COLUMNS], [...rows.values()]), write)

@@ -32,10 +32,9 @@ it.each([
     return { movedMs, timedOutMs: movedMs + timedOutMs }
   }
   const [paused, written] = [await timesWith({}), await timesWith(WITHOUT_PAUSES)]
-  console.log(size, lostCount, paused, written)
-  expect(paused.timedOutMs).toBeLessThanOrEqual(61_000)
   // The two runs draw other random numbers, so their verdicts differ by a few probes.
   expect(paused.movedMs).toBeLessThanOrEqual(written.movedMs + 5000)
+  expect(paused.timedOutMs).toBeLessThanOrEqual(Math.min(written.timedOutMs + 5000, 60_000))
 })
 
 it('forgets a crashed instance after ten timeouts, also beside a member that joins after the crash', async () => {
@@ -49,9 +48,9 @@ it('forgets a crashed instance after ten timeouts, also beside a member that joi
   cluster.crash(id)
   await cluster.wait(120_000)
   await cluster.add()
-  await cluster.wait(455_000)
+  await cluster.wait(445_000)
   expect(ring().get(id)).toBeDefined()
-  await cluster.wait(40_000)
+  await cluster.wait(45_000)
   expect(ring().get(id)).toBeUndefined()
 })
 
@@ -59,12 +58,11 @@ it('an idle member of 90 sends at most 30 kB in 15 s', async () => {
   const cluster = await LargeRing.of(90)
   const before = cluster.bytes.sentBytes
   await cluster.wait(120_000)
-  console.log((cluster.bytes.sentBytes - before) / 90 / 8)
   expect((cluster.bytes.sentBytes - before) / 90 / 8).toBeLessThan(30_000)
 })
 
 it('writes every heartbeat with the tuning for a WAN, whose suspicions come too late', async () => {
-  const cluster = await LargeRing.of(33, 1, {}, { tuning: 'wan' })
+  const cluster = await LargeRing.of(33, 1, {}, { profile: 'wan' })
   await cluster.wait(60_000)
   expect(cluster.oldestWrittenMs(cluster.workers[0]!)).toBeLessThan(20_000)
 })
