@@ -66,3 +66,20 @@ it('writes every heartbeat with the tuning for a WAN, whose suspicions come too 
   await cluster.wait(60_000)
   expect(cluster.oldestWrittenMs(cluster.workers[0]!)).toBeLessThan(20_000)
 })
+
+it('writes every heartbeat while a member reads rings without following membership', async () => {
+  const cluster = await LargeRing.of(33)
+  const [first] = cluster.workers
+  await cluster.wait(40_000)
+  expect(cluster.oldestWrittenMs(first!)).toBeGreaterThan(30_000)
+  // An application's own delegate protocol takes the place of the advertisement, as in a Go program.
+  const stranger = await cluster.start('stranger', first, { delegateProtocol: { min: 0, max: 1, current: 0 } })
+  await cluster.wait(2000)
+  for (let step = 0; step < 8; step++) {
+    expect(cluster.oldestWrittenMs(stranger)).toBeLessThan(17_000)
+    await cluster.wait(5000)
+  }
+  await cluster.finish(stranger.node.leave())
+  await cluster.wait(60_000)
+  expect(cluster.oldestWrittenMs(first!)).toBeGreaterThan(30_000)
+})

@@ -1,4 +1,5 @@
 // Goal: a large ring pauses its heartbeats, and every reader still sees what they would have shown.
+import { createAdmin } from '@hearsay/admin'
 import { Ring, RingView, ringDesc } from '@hearsay/ring'
 import { expect, it } from 'vitest'
 import { healthyIn, LargeRing } from './large-ring.ts'
@@ -28,6 +29,11 @@ it('keeps running instances healthy for every kind of reader, and times out the 
   }
   expect(oldestWrittenMs).toBeGreaterThan(TIMEOUT_MS)
   expect(changes).toEqual([])
+  const admin = createAdmin(node, { apiToken: 'token' })
+  const request = new Request('http://localhost/api/v1/overview', { headers: { authorization: 'Bearer token' } })
+  const overview = await (await cluster.finish(Promise.resolve(admin.fetch(request)))).json()
+  admin.close()
+  expect(overview.node.findings ?? []).toEqual([])
 
   crashed!.process.crash()
   frozen!.process.pause(70_000)
@@ -40,21 +46,4 @@ it('keeps running instances healthy for every kind of reader, and times out the 
   await cluster.wait(20_000)
   expect(healthyIn(ring)).toContain('w2')
   expect(healthyIn(ring)).toHaveLength(SIZE - 2)
-})
-
-it('writes every heartbeat while a member reads rings without following membership', async () => {
-  const cluster = await LargeRing.of(SIZE)
-  const [first] = cluster.workers
-  await cluster.wait(40_000)
-  expect(cluster.oldestWrittenMs(first!)).toBeGreaterThan(30_000)
-  // An application's own delegate protocol takes the place of the advertisement, as in a Go program.
-  const stranger = await cluster.start('stranger', first, { delegateProtocol: { min: 0, max: 1, current: 0 } })
-  await cluster.wait(2000)
-  for (let step = 0; step < 8; step++) {
-    expect(cluster.oldestWrittenMs(stranger)).toBeLessThan(17_000)
-    await cluster.wait(5000)
-  }
-  await cluster.finish(stranger.node.leave())
-  await cluster.wait(60_000)
-  expect(cluster.oldestWrittenMs(first!)).toBeGreaterThan(30_000)
 })
