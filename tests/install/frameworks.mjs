@@ -122,8 +122,7 @@ export async function checkFrameworks(folder) {
   // These run concurrently, because each mostly waits for its deadline.
   await Promise.all(Object.keys(handlers).map((name) => checkLeaves(name, writeWithRoutes, { endsKeepAlive: true })))
   await Promise.all([
-    // This sample gives requests only one second.
-    checkLeaves('Socket.IO', writeSocketIo, { slowMs: 500, env: { CLUSTER_KEY: randomBytes(32).toString('base64') } }),
+    checkLeaves('Socket.IO', writeSocketIo, { env: { CLUSTER_KEY: randomBytes(32).toString('base64') } }),
     checkLeaves('NestJS', () => 'dist/main.js', { status: null, endsKeepAlive: true }),
   ])
 

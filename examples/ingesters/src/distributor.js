@@ -22,5 +22,9 @@ const server = await serve(Number(process.env.HTTP_PORT ?? 8080), {
   },
 })
 
-for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => server.close(() => memberlist.leave()))
+for (const signal of ['SIGINT', 'SIGTERM'])
+  process.once(signal, () => {
+    server.close(() => memberlist.leave())
+    setTimeout(() => server.closeAllConnections(), 5000).unref() // the deadline for running requests
+  })
 console.log(`${memberlist.name} is ready at http://127.0.0.1:${server.address().port}`)
