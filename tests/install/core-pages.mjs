@@ -1,6 +1,6 @@
 // Follows the READMEs of the core packages, and docs/composing.md, as a user with a checkout does: in an empty folder,
-// with the page's own commands and the standalone tarballs that `npm run pack` writes. Each `ts` sample compiles under
-// the unchanged configuration of `tsc --init`, and prints what its comments say.
+// with the standalone tarballs of the packages that the page names, as docs/install.md says. Each `ts` sample compiles
+// under the unchanged configuration of `tsc --init`, and prints what its comments say.
 
 import assert from 'node:assert/strict'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -34,10 +34,11 @@ function packStandalone(checkout, packages) {
 
 /** npm is offline, because these tarballs must not need a registry. */
 function followWithTarballs(page, home, checkout) {
+  const { version } = JSON.parse(readFileSync(join(root, 'apps/node/package.json'), 'utf8'))
+  const tarballOf = (name) => join(checkout, 'packed', `hearsay-${name}-${version}.tgz`)
   followPage(join(root, page), home, (command) => {
-    if (!command.includes('/path/to/hearsay/')) return
     const [, ...words] = command.split(' ')
-    const args = words.map((word) => word.replace('/path/to/hearsay', checkout))
+    const args = words.map((word) => word.replace(/^@hearsay\/(.+)/, (_, name) => tarballOf(name)))
     run('npm', [...args, '--prefix', home, '--offline', '--no-audit', '--no-fund', '--loglevel=error'], home)
   })
 }
@@ -48,7 +49,7 @@ function followWithTarballs(page, home, checkout) {
  *
  * @param {string} page
  * @param {string} home
- * @param {(command: string) => void} install Runs or ignores an `npm install` command of the page.
+ * @param {(command: string) => void} install Runs an `npm install` command of the page.
  */
 export function followPage(page, home, install) {
   mkdirSync(home)

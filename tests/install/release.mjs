@@ -182,9 +182,9 @@ async function assertVersions(url, shell) {
  */
 function useFromRegistry(name, env) {
   const project = join(work, `readme-${name}`)
-  followPage(join(checkout, 'packages', name, 'README.md'), project, (command) => {
-    if (command.startsWith('npm install @hearsay/')) run('sh', ['-ec', command], project, env)
-  })
+  followPage(join(checkout, 'packages', name, 'README.md'), project, (command) =>
+    run('sh', ['-ec', command], project, env),
+  )
   const readme = readFileSync(join(project, 'node_modules/@hearsay', name, 'README.md'), 'utf8')
   assert.match(readme, /\]\(https:\/\/github\.com\/example\/hearsay\/blob\/[0-9a-f]{40}\/docs\//)
   assert.doesNotMatch(readme, /\]\(\.\.?\//)
