@@ -15,23 +15,18 @@ requirePrograms({ curl: 'curl', ip: 'iproute2' })
 const work = mkdtempSync(join(tmpdir(), 'hearsay-readme-'))
 const [clone, project] = [join(work, 'a clone'), join(work, 'my-service')]
 run('git', ['clone', '--quiet', root, clone], root)
-const blocks = readFileSync(join(clone, 'README.md'), 'utf8').matchAll(/^```\w+\n(.*?)^```$/gms)
-const [first, install, server, startA, startB, printed, keygen, publish, ...untested] = Array.from(
-  blocks,
-  ([, code]) => code,
-)
+const blocksOf = (page) =>
+  Array.from(readFileSync(join(clone, page), 'utf8').matchAll(/^```\w+\n(.*?)^```$/gms), ([, code]) => code)
+// docs/test/readme.test.ts runs the first block.
+const [, first, server, startA, startB, printed, keygen, publish, ...untested] = blocksOf('README.md')
+const [install] = blocksOf('docs/install.md')
 
 await check('the README has no command that is not tested', () => {
-  assert.deepEqual(first.trim().split('\n'), ['npm run demo -- --once', 'npm run demo', 'npm test'])
+  assert.deepEqual(first.trim().split('\n'), ['npm run demo', 'npm test'])
   // release.mjs runs this block.
   assert.match(publish, /^npm run release$/m)
   assert.deepEqual(untested, [])
 })
-await check('docs/getting-started.md installs in the same way', () =>
-  assert.ok(
-    readFileSync(join(clone, 'docs/getting-started.md'), 'utf8').includes(install.replaceAll('my-service', 'workers')),
-  ),
-)
 await check('the command generates a key of 32 bytes', () =>
   assert.equal(Buffer.from(execFileSync('bash', ['-ec', keygen], { encoding: 'utf8' }), 'base64').length, 32),
 )
