@@ -30,6 +30,7 @@ const start = [
 const daemon = [page('Configuring the daemon', 'configuration'), page('Mimir, Loki, Tempo, Serf', 'go-programs')]
 const builtOnCore = [
   page('Messages and requests', 'messages'),
+  page('Streams', 'streams'),
   page('Topics', 'topics'),
   page('Typed contracts', 'contracts'),
   page('Presence', 'presence'),
