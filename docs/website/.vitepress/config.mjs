@@ -159,7 +159,7 @@ export default {
   title: 'hearsay',
   description: 'Cluster membership, a replicated key-value store, hash rings and messaging for Node.js',
   srcDir: '../..',
-  srcExclude: ['*.md', 'docs/{website,contributing}/**', '{.changeset,tests,scripts}/**', '**/CHANGELOG.md'],
+  srcExclude: ['*.md', 'docs/{website,contributing}/**', '{.changeset,tests,tooling}/**', '**/CHANGELOG.md'],
   rewrites: (file) => `${(route(file) ?? file).replace(/^\//, '').replace(/\.md$/, '')}.md`,
   outDir: './dist',
   head: [['style', {}, style]],
