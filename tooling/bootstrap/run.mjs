@@ -91,10 +91,12 @@ function become(entry, argv, cwd, flags = []) {
   const forward = process.platform === 'win32' ? () => {} : (signal) => child.kill(signal)
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, forward)
   // A shell between npm and this process may die of a signal without forwarding it. A changed parent is therefore
-  // treated as a signal.
+  // treated as one signal. A second would cut the daemon's leave short.
   const parent = process.ppid
-  setInterval(() => {
-    if (process.ppid !== parent) forward('SIGTERM')
+  const watch = setInterval(() => {
+    if (process.ppid === parent) return
+    clearInterval(watch)
+    forward('SIGTERM')
   }, 200).unref()
   child.on('error', (error) => fail(`could not start ${entry}: ${error.message}`))
   child.on('exit', (code, signal) => {
