@@ -50,8 +50,6 @@ function discard(record) {
 
 function hashInputs(isFull) {
   const hash = createHash('sha256').update(JSON.stringify([process.version, isFull]))
-  // While another suite runs tsup, a compiled copy of its configuration is beside the original.
-  for (const file of sourceFiles(root).filter((each) => !each.includes('.bundled_')))
-    hash.update(`\0${file}\0`).update(readFileSync(join(root, file)))
+  for (const file of sourceFiles(root)) hash.update(`\0${file}\0`).update(readFileSync(join(root, file)))
   return hash.digest('hex')
 }

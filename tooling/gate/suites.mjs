@@ -61,6 +61,7 @@ const gate = [
     withOnlyNode({ name: 'lint', run: 'npm run -s lint' }),
     // Without turbo, which would restore its cached pages while other suites read them.
     withOnlyNode({ name: 'generated files', run: 'npm run -s generate:root -- --check' }),
+    withOnlyNode({ name: 'quoted figures', run: 'npm run -s generate:quotes -- --check' }),
   ]),
   ...inLane('realtime', [
     interop,

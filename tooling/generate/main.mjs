@@ -1,4 +1,5 @@
-// Regenerates the derived files: the reference pages, the quoted figures and the assets of the live page.
+// Regenerates the files that are wholly derived: the reference pages and the assets of the live page. turbo caches
+// them, so turbo.json must list each as an output.
 //
 //   npm run generate               writes them
 //   npm run generate -- --check    writes nothing, and fails if one is out of date
@@ -7,7 +8,7 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 
 /** The assets come first: they are part of the source that the other generators read. */
-const GENERATORS = ['page-assets', 'limits', 'configuration', 'http-api', 'reference', 'quotes']
+const GENERATORS = ['page-assets', 'limits', 'configuration', 'http-api', 'reference']
 
 const args = process.argv.slice(2)
 if (args.some((argument) => argument !== '--check')) {

@@ -1,4 +1,5 @@
 // Copies figures from tests/measurements into the tables that quote them. `--check` fails if one is out of date.
+// turbo does not cache this step, because it would restore the hand-written text around those tables too.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
