@@ -32,7 +32,7 @@ catalog:
   "@socket.io/redis-emitter": 5.1.0
   "@socket.io/redis-streams-adapter": 0.3.1
   "@types/express": 5.0.6
-  "@types/node": 20.19.43
+  "@types/node": 26.6.13
   "@types/pg": 8.23.1
   "@types/ws": 8.18.2
   ajv: 8.20.0

@@ -40,6 +40,6 @@ jobs:
       - uses: actions/checkout@v5
         with: { path: My Projects/hearsay }
       - uses: actions/setup-node@v5
-        with: { node-version: 24, package-manager-cache: false }
+        with: { node-version: 26, package-manager-cache: false }
       - run: npm run demo -- --once
       - run: npm test

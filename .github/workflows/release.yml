@@ -16,7 +16,7 @@ jobs:
       - uses: actions/checkout@v5
       # Its cache would need pnpm, which is not installed yet.
       - uses: actions/setup-node@v5
-        with: { node-version: 24, package-manager-cache: false }
+        with: { node-version: 26, package-manager-cache: false }
       # Also installs the dependencies.
       - run: npm test
       - run: npm run lint
@@ -34,7 +34,7 @@ jobs:
       - uses: actions/checkout@v5
         with: { fetch-depth: 0 }
       - uses: actions/setup-node@v5
-        with: { node-version: 24, package-manager-cache: false }
+        with: { node-version: 26, package-manager-cache: false }
       - run: npm install --global npm@11 "$(node -p "require('./package.json').packageManager")"
       - run: pnpm install --frozen-lockfile
       # What a git URL with #packed installs: docs/install.md.

@@ -1,7 +1,7 @@
 // Bundles both commands with their dependencies, because loading hundreds of modules takes half of their start-up time.
 
 import { fileURLToPath } from 'node:url'
-import { COMPACT, REQUIRE_BANNER } from '@hearsay/tsup-config'
+import { COMPACT, REQUIRE_BANNER, TARGET } from '@hearsay/tsup-config'
 import { builtinsByCall } from '@hearsay/tsup-config/builtins'
 import type { BuildOptions } from 'esbuild'
 
@@ -14,7 +14,7 @@ export const commands = {
   splitting: true,
   platform: 'node',
   format: 'esm',
-  target: 'node20',
+  target: TARGET,
   ...COMPACT,
   // Bundle from source, because a fresh clone builds this package before its dependencies.
   conditions: ['@hearsay/source'],

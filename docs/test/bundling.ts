@@ -8,7 +8,6 @@ export const bundling = {
   bundle: true,
   platform: 'node',
   format: 'esm',
-  target: 'node20',
   conditions: ['@hearsay/source'],
   // CommonJS dependencies need a `require`, which an ES module lacks.
   banner: { js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" },

@@ -2,7 +2,7 @@
 # into one file; an image of yours would have it in place of the mount. Then set CLUSTER_KEY and API_TOKEN, and `docker compose up`.
 
 x-flags: &flags
-  image: node:24-alpine
+  image: node:26-alpine
   init: true
   environment:
     CLUSTER_KEY: "${CLUSTER_KEY:?generate a key as README.md shows}"

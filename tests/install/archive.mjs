@@ -1,8 +1,5 @@
 // Runs the README's two commands as a newcomer does: from a source archive, with an empty home directory, without git,
 // Go or root.
-//
-//   node tests/install/archive.mjs 20.19.0 22 24 26      on each of these versions of Node.js; by default on the
-//                                                         current one
 
 import { spawnSync } from 'node:child_process'
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
@@ -10,7 +7,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { root } from '@hearsay/bootstrap/checkout.mjs'
 import { run } from '@hearsay/bootstrap/commands.mjs'
-import { nodeBinary } from '@hearsay/bootstrap/node-binary.mjs'
 import { check, finish } from '@hearsay/test-kit/reports/check.mjs'
 
 const NOBODY = 65534
@@ -19,16 +15,14 @@ const HIDDEN_PROGRAMS = /^(git|go|gofmt|node|nodejs|npm|npx|pnpm|corepack)$/
 /** The variables that a download may need on this network. All others are dropped. */
 const NETWORK_VARIABLES = /^(NODE_EXTRA_CA_CERTS|(https?|no)_proxy)$/i
 
-/** The major version of npm that comes with a version of Node.js. */
-const npmOf = (version) => (Number.parseInt(version, 10) < 24 ? '10' : '11')
-
 /** Creates the only folder on the PATH: this Node.js, its npm, and the system's other programs. */
-function createBin(work, version) {
+function createBin(work) {
   const bin = join(work, 'bin')
   mkdirSync(bin)
   // A copy, because the checkout may be in a folder that only root can read.
-  copyFileSync(nodeBinary(version), join(bin, 'node'))
-  run('npm', ['install', '--prefix', join(work, 'npm'), '--no-audit', '--no-fund', `npm@${npmOf(version)}`], work)
+  copyFileSync(process.execPath, join(bin, 'node'))
+  const npm = `npm@${run('npm', ['--version'], work).trim()}`
+  run('npm', ['install', '--prefix', join(work, 'npm'), '--no-audit', '--no-fund', npm], work)
   for (const name of ['npm', 'npx']) symlinkSync(join(work, 'npm/node_modules/.bin', name), join(bin, name))
   const system = ['/bin', '/usr/bin'].flatMap((folder) => readdirSync(folder).map((name) => [name, join(folder, name)]))
   for (const [name, path] of new Map(system)) if (!HIDDEN_PROGRAMS.test(name)) symlinkSync(path, join(bin, name))
@@ -44,12 +38,12 @@ function unpack(work) {
 }
 
 /** Prepares the newcomer's machine in `work`, and returns a function that runs a shell command there. */
-function createShell(work, version) {
+function createShell(work) {
   const cwd = unpack(work)
   const env = {
     ...Object.fromEntries(Object.entries(process.env).filter(([name]) => NETWORK_VARIABLES.test(name))),
     npm_config_registry: run('npm', ['config', 'get', 'registry'], work).trim(),
-    PATH: createBin(work, version),
+    PATH: createBin(work),
     HOME: join(work, 'home'),
     NO_COLOR: '1',
   }
@@ -64,16 +58,12 @@ function createShell(work, version) {
   }
 }
 
-const versions = process.argv.slice(2)
-for (const version of versions.length > 0 ? versions : [process.versions.node]) {
-  const work = mkdtempSync(join(tmpdir(), 'hearsay-archive-'))
-  try {
-    const shell = createShell(work, version)
-    const title = `Node.js ${shell('node -p process.versions.node').trim()}`
-    await check(`${title}: npm run demo -- --once, including the install`, () => shell('npm run demo -- --once'))
-    await check(`${title}: npm test`, () => console.log(/^ *Test Files.*/ms.exec(shell('npm test'))[0].trimEnd()))
-  } finally {
-    rmSync(work, { recursive: true, force: true })
-  }
+const work = mkdtempSync(join(tmpdir(), 'hearsay-archive-'))
+try {
+  const shell = createShell(work)
+  await check('npm run demo -- --once, including the install', () => shell('npm run demo -- --once'))
+  await check('npm test', () => console.log(/^ *Test Files.*/ms.exec(shell('npm test'))[0].trimEnd()))
+} finally {
+  rmSync(work, { recursive: true, force: true })
 }
 finish()

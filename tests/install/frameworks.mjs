@@ -4,7 +4,6 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { run } from '@hearsay/bootstrap/commands.mjs'
-import { nodeBinary } from '@hearsay/bootstrap/node-binary.mjs'
 import { check } from '@hearsay/test-kit/reports/check.mjs'
 import { codeBlock, LOOPBACK_OPTIONS, replaced, sample, samples, writeFiles } from './framework-samples.mjs'
 import { assertLeaves, RESPOND } from './shutdown.mjs'
@@ -13,7 +12,7 @@ import { assertLeaves, RESPOND } from './shutdown.mjs'
 export const FRAMEWORK_PACKAGES = [
   ...['express@5', 'fastify@5', 'hono@4', '@hono/node-server@2', 'socket.io@4'],
   ...['common', 'core', 'platform-express', 'testing'].map((name) => `@nestjs/${name}@11`),
-  ...['typescript@5', 'jest@30', 'ts-jest@29', '@types/jest@30', '@types/node@22'],
+  ...['typescript@5', 'jest@30', 'ts-jest@29', '@types/jest@30', '@types/node@26'],
 ]
 
 const helpers = `import { shardedState } from '@hearsay/sharding'
@@ -126,12 +125,11 @@ export async function checkFrameworks(folder) {
     checkLeaves('NestJS', () => 'dist/main.js', { status: null, endsKeepAlive: true }),
   ])
 
-  for (const version of ['22', '24'])
-    await check(`Jest tests the NestJS application on Node.js ${version}, and finds no open handle`, () => {
-      const jest = ['node_modules/jest/bin/jest.js', '--detectOpenHandles', '--json', '--cacheDirectory=.jest']
-      const { numPassedTests, openHandles } = JSON.parse(run(nodeBinary(version), jest, folder))
-      assert.deepEqual({ numPassedTests, openHandles }, { numPassedTests: 2, openHandles: [] })
-    })
+  await check('Jest tests the NestJS application, and finds no open handle', () => {
+    const jest = ['node_modules/jest/bin/jest.js', '--detectOpenHandles', '--json', '--cacheDirectory=.jest']
+    const { numPassedTests, openHandles } = JSON.parse(run(process.execPath, jest, folder))
+    assert.deepEqual({ numPassedTests, openHandles }, { numPassedTests: 2, openHandles: [] })
+  })
 }
 
 function writeWithRoutes(folder, name) {

@@ -12,7 +12,6 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { root } from '@hearsay/bootstrap/checkout.mjs'
 import { run } from '@hearsay/bootstrap/commands.mjs'
-import { NEWEST_NODE, nodeBinary } from '@hearsay/bootstrap/node-binary.mjs'
 import { published } from '@hearsay/release/published.mjs'
 import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
 import { check, finish } from '@hearsay/test-kit/reports/check.mjs'
@@ -175,20 +174,16 @@ try {
 
   await check('Bun runs it', () => run(tool('bun'), ['cluster.mjs'], user))
   await check('Deno runs it', () => run(tool('deno'), ['run', '--allow-all', 'cluster.mjs'], user))
-  const jest = (node, file, load) => {
+  const jest = (file, load) => {
     writeFileSync(join(user, file), test(load))
     run(
-      node,
+      process.execPath,
       ['--experimental-vm-modules', join(tools, 'node_modules/jest/bin/jest.js'), '--rootDir', user, file],
       user,
     )
   }
-  await check('Jest imports it', () => jest(process.execPath, 'import.test.js', `await import('@hearsay/node')`))
-  await check('the newest Node runs it, and Jest requires it there', () => {
-    const node = nodeBinary(NEWEST_NODE)
-    run(node, ['cluster.mjs'], user)
-    jest(node, 'require.test.js', `require('@hearsay/node')`)
-  })
+  await check('Jest imports it', () => jest('import.test.js', `await import('@hearsay/node')`))
+  await check('Jest requires it', () => jest('require.test.js', `require('@hearsay/node')`))
 } finally {
   rmSync(work, { recursive: true, force: true })
 }

@@ -2,16 +2,15 @@
 //
 // - `install` is CPU-bound. It builds, packs and lints the packages, installs their tarballs into an empty folder, and
 //   type-checks them, together and each with only its declared dependencies.
-// - `run` mostly waits. It runs the manual's programs with that installation, also beside the latest release and on the
-//   oldest Node.js. It needs Go and etcd. Unless `install` has just run on the same sources, it runs that part first.
+// - `run` mostly waits. It runs the manual's programs with that installation, also beside the latest release.
+//   It needs Go and etcd. Unless `install` has just run on the same sources, it runs that part first.
 //
 //   node tests/install/main.mjs                              both parts
 //   node tests/install/main.mjs install                      one part, as in the gate; likewise `run`
 //   node tests/install/main.mjs --full                       the full run, as in the nightly stage
-//   node tests/install/main.mjs --node 20.19.0,22,24,26      also runs the README samples with these versions
 //
 // A full run packs the release instead of bundling it, and adds attw, further TypeScript setups, examples/rooms under
-// load, every supported line of Node.js, Deno and Bun.
+// load, Deno and Bun.
 
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
@@ -20,7 +19,6 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { root } from '@hearsay/bootstrap/checkout.mjs'
 import { run } from '@hearsay/bootstrap/commands.mjs'
-import { nodeBinary, OLDEST_NODE, SUPPORTED_NODES } from '@hearsay/bootstrap/node-binary.mjs'
 import { published } from '@hearsay/release/published.mjs'
 import { RELEASE, requireHistory } from '@hearsay/release/releases.mjs'
 import { unpackedPackages } from '@hearsay/release/standalone.mjs'
@@ -51,7 +49,7 @@ import { assertTypesVersions, checkCommonJs, checkTwoVersions } from './type-set
 
 requireHistory()
 const { values, positionals } = parseArgs({
-  options: { node: { type: 'string', default: '' }, full: { type: 'boolean', default: false } },
+  options: { full: { type: 'boolean', default: false } },
   allowPositionals: true,
 })
 const part = positionals.join(' ')
@@ -128,8 +126,7 @@ async function runPrograms({ work, programs, releases }) {
   const folder = join(work, 'user')
   const installInto = strictInstaller(join(work, 'store'), folder)
   await checkComposing(join(work, 'composing'), installInto)
-  // The README programs run below, each with only the packages that it needs.
-  await checkUse(folder, packages, [])
+  await checkUse(folder, packages)
   const clusters = async () => {
     await checkComposedCluster(join(work, 'composing'))
     await check('docs/getting-started.md', () => followGettingStarted(folder, writeFileSync))
@@ -145,9 +142,5 @@ async function runPrograms({ work, programs, releases }) {
   // Both mostly wait for timers.
   await Promise.all([clusters(), samples()])
   if (values.full) await checkRooms(join(work, 'rooms'), installInto)
-  for (const version of values.node.split(',').filter(Boolean))
-    await checkUse(folder, packages, programs, nodeBinary(version))
-  await checkRuntimes(folder, (values.full ? SUPPORTED_NODES : [OLDEST_NODE]).map(nodeBinary), {
-    withDenoAndBun: values.full,
-  })
+  await checkRuntimes(folder, { withDenoAndBun: values.full })
 }

@@ -1,10 +1,8 @@
-// `registerMetrics` works with prom-client and with its successor, in one process and under `node:cluster`. The
-// successor needs Node.js 22, so it cannot be a dependency of the workspace, which also installs on Node.js 20.
+// `registerMetrics` works with prom-client and with its successor, in one process and under `node:cluster`.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { run } from '@hearsay/bootstrap/commands.mjs'
-import { NEWEST_NODE, nodeBinary } from '@hearsay/bootstrap/node-binary.mjs'
 import { check } from '@hearsay/test-kit/reports/check.mjs'
 
 export const PROMETHEUS_CLIENTS = ['prom-client@15.1.3', '@prometheus-io/client@0.16.1']
@@ -79,7 +77,7 @@ if (cluster.isPrimary) {
 export async function checkPrometheusClients(folder) {
   const runProgram = (code, ...args) => {
     writeFileSync(join(folder, 'metrics.mjs'), code)
-    run(nodeBinary(NEWEST_NODE), ['metrics.mjs', ...args], folder)
+    run(process.execPath, ['metrics.mjs', ...args], folder)
   }
   await check('both Prometheus clients print the same text in both formats', () => runProgram(sameSeries))
   for (const client of ['prom-client', '@prometheus-io/client'])

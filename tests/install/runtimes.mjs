@@ -1,4 +1,4 @@
-// The code that depends on the runtime, with the installed packages on each line of Node.js, on Deno and on Bun.
+// The code that depends on the runtime, with the installed packages on Node.js, on Deno and on Bun.
 
 import assert from 'node:assert/strict'
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
@@ -21,20 +21,13 @@ import {
   createCertificates,
 } from '@hearsay/test-kit/runtimes/runtimes-tls.mjs'
 
-/**
- * Checks each executable in `nodes`, and optionally Deno and Bun. `folder` has the packages installed, and its parent
- * takes temporary files.
- */
-export async function checkRuntimes(folder, nodes, { withDenoAndBun }) {
+/** Checks Node.js, and optionally Deno and Bun. `folder` has the packages installed; its parent takes temporary files. */
+export async function checkRuntimes(folder, { withDenoAndBun }) {
   copyFileSync(new URL(`../kit/runtimes/${PROGRAM}`, import.meta.url), join(folder, PROGRAM))
   const certificates = await createCertificates(folder)
-  const runtimes = nodes.map((node) => ({
-    name: `Node ${run(node, ['--version'], folder).trim()}`,
-    command: [node],
-    node,
-  }))
-  if (withDenoAndBun) await check('fetch Deno and Bun', () => runtimes.push(...fetchDenoAndBun(`${folder}-runtimes`)))
   const own = [process.execPath]
+  const runtimes = [{ name: 'Node.js', command: own, node: process.execPath }]
+  if (withDenoAndBun) await check('fetch Deno and Bun', () => runtimes.push(...fetchDenoAndBun(`${folder}-runtimes`)))
   for (const { name, command, node } of runtimes) {
     const checks = {
       'mutual TLS admits only valid clients': (processes) => checkClientCertificates(processes, command, certificates),

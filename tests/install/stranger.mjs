@@ -106,18 +106,17 @@ export async function checkNames(folder, installInto) {
   )
 }
 
-/** Runs all usage checks with one version of Node.js. */
-export async function checkUse(folder, packages, programs, node = process.execPath) {
-  const version = run(node, ['--version'], folder).trim()
+/** Loads every package with `import` and with `require`, and starts the daemon. */
+export async function checkUse(folder, packages) {
+  const node = process.execPath
   for (const [file, load] of Object.entries({ 'import.mjs': 'await import', 'require.cjs': 'require' }))
-    await check(`${version} ${file} loads every package`, () => {
+    await check(`${file} loads every package`, () => {
       const program = `for (const name of ${JSON.stringify(packages.map(({ name }) => name))})
   if (Object.keys(${load}(name)).length === 0) throw new Error(name + ' exports nothing')`
       writeFileSync(join(folder, file), program)
       run(node, [file], folder)
     })
-  for (const program of programs) await check(`${version} ${program} runs`, () => run(node, [`${program}.mjs`], folder))
-  await check(`${version} hearsayd -version`, () =>
+  await check('hearsayd -version', () =>
     run(node, ['node_modules/@hearsay/daemon/dist/hearsayd.js', '-version'], folder),
   )
 }

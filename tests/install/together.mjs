@@ -33,7 +33,7 @@ export function installEarlier(folder, work) {
     const packages = published(checkout).filter(({ name }) => name !== '@hearsay/daemon')
     for (const { folder: source, exports } of packages) {
       const entries = Object.values(exports).flatMap((entry) => entry['@hearsay/source'] ?? [])
-      run('tsup', [...entries, '--no-config', '--format=esm', '--target=node20', '--sourcemap'], source)
+      run('tsup', [...entries, '--no-config', '--format=esm', '--target=node26', '--sourcemap'], source)
     }
     install(folder, Object.fromEntries(packages.map((each) => [each.name, pack(each, join(work, 'earlier'))])))
   } finally {

@@ -64,16 +64,15 @@ async function main() {
 
 function requireNode() {
   const { node } = process.versions
-  const [major, minor] = node.split('.').map(Number)
-  if (major > 22 || (major === 22 && minor >= 2) || (major === 20 && minor >= 19)) return
-  fail(`hearsay needs Node.js 20.19, or 22.2 or newer; this is ${node}. Install a newer version and try again.`)
+  if (Number.parseInt(node, 10) >= 26) return
+  fail(`hearsay needs Node.js 26 or newer; this is ${node}. Install a newer version and try again.`)
 }
 
 function requireGo() {
   const go = spawnSync('go', ['version'], { encoding: 'utf8' })
   if (go.error)
     fail(
-      `npm run ${command} compares with the real Go libraries and needs Go 1.25 or newer: install it, put it on the PATH and try again.`,
+      `npm run ${command} compares with the real Go libraries and needs Go 1.27 or newer: install it, put it on the PATH and try again.`,
     )
 }
 

@@ -3,10 +3,9 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { delimiter, dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { root } from '../bootstrap/checkout.mjs'
-import { nodeBinary } from '../bootstrap/node-binary.mjs'
 
 /** Ends the hangs that Vitest's timeouts cannot: a blocked worker, an import, a global setup or a plain script. */
 const SILENCE_TIMEOUT_MS = 9 * 60_000
@@ -14,14 +13,10 @@ const SILENCE_TIMEOUT_MS = 9 * 60_000
 /**
  * Runs a shell command. Resolves with its status, its output, and the report of each Vitest process that it started.
  */
-export async function execute(
-  command,
-  { cwd = root, node = process.versions.node, silenceTimeoutMs = SILENCE_TIMEOUT_MS } = {},
-) {
-  const PATH = `${dirname(nodeBinary(node))}${delimiter}${process.env.PATH}`
+export async function execute(command, { cwd = root, silenceTimeoutMs = SILENCE_TIMEOUT_MS } = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-gate-'))
   const plain = { CI: 'true', TURBO_TELEMETRY_DISABLED: '1', NO_COLOR: '1', FORCE_COLOR: '0' }
-  const env = { ...process.env, ...plain, PATH, HEARSAY_GATE_REPORTS: folder }
+  const env = { ...process.env, ...plain, HEARSAY_GATE_REPORTS: folder }
   try {
     const child = spawn(command, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'], shell: true })
     return {

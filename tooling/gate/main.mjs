@@ -13,7 +13,7 @@ import { Checkout } from './checkout.mjs'
 import { execute } from './execute.mjs'
 import { SuiteRunner } from './runner.mjs'
 import { runInLanes } from './schedule.mjs'
-import { DEFAULT_NODE, stages } from './suites.mjs'
+import { stages } from './suites.mjs'
 
 const stage = process.argv.slice(2).join(' ') || 'gate'
 if (!Object.hasOwn(stages, stage)) {
@@ -21,7 +21,7 @@ if (!Object.hasOwn(stages, stage)) {
   process.exit(2)
 }
 const checkout = new Checkout(root)
-const runner = new SuiteRunner({ node: DEFAULT_NODE })
+const runner = new SuiteRunner()
 // In the gate, npm test installs what is missing, as it does for a newcomer.
 if (stage !== 'gate') await execute('node tooling/bootstrap/run.mjs install')
 await runInLanes(stages[stage], (suite) => runner.run(suite))

@@ -16,11 +16,8 @@ export class SuiteRunner {
   #results = []
   #print
   #cwd
-  #node
 
-  /** `node` is the version of Node.js for suites that name no other. It is installed if necessary. */
-  constructor({ print = console.log, cwd = root, node = process.versions.node } = {}) {
-    this.#node = node
+  constructor({ print = console.log, cwd = root } = {}) {
     this.#print = print
     this.#cwd = cwd
   }
@@ -95,14 +92,14 @@ export class SuiteRunner {
     return files.map((file) => withFiles(run, [basename(file)]))
   }
 
-  async #attempt({ shown = LINES_SHOWN, run, lane, node = this.#node }, heading, command) {
+  async #attempt({ shown = LINES_SHOWN, run, lane }, heading, command) {
     const started = Date.now()
-    const { status, output, reports } = await execute(command, { cwd: this.#cwd, node })
+    const { status, output, reports } = await execute(command, { cwd: this.#cwd })
     for (const file of reports.flatMap(({ files }) => files)) this.executedFiles.add(file)
     const { passed, failed } = countsOf(output, status)
     const seconds = Math.round((Date.now() - started) / 1000)
     const lines = output.trimEnd().split('\n')
-    this.#print(`\n=== ${heading}: ${command} (Node.js ${node})`)
+    this.#print(`\n=== ${heading}: ${command}`)
     this.#print(lines.slice(failed === 0 ? -shown : 0).join('\n'))
     this.#print(`=== ${heading}: ${passed} passed, ${failed} failed, ${seconds} s${status ? `, status ${status}` : ''}`)
     if (failed === 0) return { passed, failed, seconds, titles: [], files: [], mayRetry: false }

@@ -2,20 +2,15 @@
 // together.
 
 import { randomInt } from 'node:crypto'
-import { OLDEST_NODE, SUPPORTED_NODES } from '../bootstrap/node-binary.mjs'
 
 /**
  * @typedef {object} Suite
  * @property {string} name
  * @property {string} run A shell command.
  * @property {'exclusive' | 'cpu' | 'realtime'} lane When it runs: see schedule.mjs.
- * @property {string} [node] The version of Node.js.
  * @property {boolean} [needsOnlyNode] Whether the stage `check` runs it.
  * @property {number} [shown] The number of output lines that are printed if it passes.
  */
-
-/** The version of Node.js for every suite that names no other. */
-export const DEFAULT_NODE = '24'
 
 /** @returns {Suite[]} */
 const inLane = (lane, suites) => suites.map((suite) => ({ ...suite, lane }))
@@ -91,7 +86,7 @@ const nightly = [
     simulate('longer simulations', 'sample --nightly'),
     { name: 'Node.js for Windows under Wine', run: 'node tests/install/platforms/wine.mjs', shown: 40 },
     { name: 'release to a local registry', run: 'node tests/install/release.mjs --manual', shown: 40 },
-    { name: 'demo and npm test from a source archive', run: `node tests/install/archive.mjs ${OLDEST_NODE}` },
+    { name: 'demo and npm test from a source archive', run: 'node tests/install/archive.mjs' },
     inFull(oracles),
     simulate('mutants', 'mutants'),
     { name: 'pnpm and turbo commands', run: 'node tests/install/workspace.mjs' },
@@ -108,15 +103,9 @@ const nightly = [
     bench('gossip settings beside dskit', '--gossip --quick'),
     bench('streams beside TLS', '--streams --quick'),
     bench('failover beside memberlist', '--failover --quick'),
-    ...SUPPORTED_NODES.filter((node) => node !== DEFAULT_NODE).map((node) => ({
-      name: `servers under load on Node.js ${node}`,
-      run: 'npm run test:realtime -- daemon.realtime mounting accept-backlog',
-      node,
-    })),
     { name: 'demo in a terminal', run: 'node tests/programs/terminal/demo.mjs', shown: 25 },
     { name: 'socket tests on a Mac-like network', run: 'node tests/install/platforms/socket-tests.mjs' },
     { name: '30 members on one machine', run: 'npm run -s scale -- crowd --nodes 30 --processes 2 --minutes 0.25' },
-    { name: 'lazy loading on Node.js 22.2', run: 'node tests/install/platforms/without-get-builtin-module.mjs' },
     { name: 'demo as JSON', run: 'npm run -s demo -- --once --json' },
     { name: 'completion in shells', run: 'node tests/programs/terminal/completion.mjs' },
   ]),

@@ -21,7 +21,6 @@ export async function importSource(folder, ...files) {
       bundle: true,
       platform: 'node',
       format: 'esm',
-      target: 'node20',
       conditions: ['@hearsay/source'],
       banner: { js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" },
       outfile,

@@ -8,6 +8,9 @@ import { INTERNAL_ENTRY, OWN_PACKAGE, PUBLIC_ENTRY, throughInternalEntries, writ
 
 /** @typedef {import('tsup').Options} Options */
 
+/** The oldest Node.js that the packages support, as `engines` in their manifests states. */
+export const TARGET = 'node26'
+
 /**
  * esbuild emits a class that refers to itself as `var Name = class _Name`, so an uncaught error would print
  * `_NodeError`. This restores the name, padded so that source maps stay valid. The option `keepNames` would instead add
@@ -40,7 +43,7 @@ export function library(entry = [PUBLIC_ENTRY], andThen) {
   return {
     entry: entry.filter((each) => !hasInternal || each !== PUBLIC_ENTRY),
     format: ['esm'],
-    target: 'node20',
+    target: TARGET,
     sourcemap: true,
     clean: true,
     ...minifying,
@@ -86,7 +89,7 @@ export const program = (entry) => ({
   entry,
   outDir: 'bundle',
   format: ['esm'],
-  target: 'node20',
+  target: TARGET,
   dts: false,
   sourcemap: true,
   clean: true,

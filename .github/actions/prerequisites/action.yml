@@ -8,8 +8,8 @@ runs:
       shell: bash
     # Its cache would need pnpm, which is not installed yet.
     - uses: actions/setup-node@v5
-      with: { node-version: 24, package-manager-cache: false }
+      with: { node-version: 26, package-manager-cache: false }
     - uses: actions/setup-go@v6
-      with: { go-version: stable, cache: false }
+      with: { go-version: "1.27", cache: false }
     - uses: mamba-org/setup-micromamba@v2
       with: { micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none, generate-run-shell: false }

@@ -8,7 +8,7 @@ import { serviceManager } from './service-manager.ts'
 /** Version of this package. */
 export const version: string = manifest.version
 
-/** Returns the output of `--version`, such as `hearsayd 0.1.0 (node v20.19.0, linux/x64)`. */
+/** Returns the output of `--version`, such as `hearsayd 0.1.0 (node v26.0.0, linux/x64)`. */
 export const versionLine = (program: string): string =>
   `${program} ${version} (node ${process.version}, ${process.platform}/${process.arch})`
 

@@ -161,7 +161,6 @@ it('an unawaited runOnce call does not crash the process, unless the job itself 
     bundle: true,
     write: false,
     platform: 'node',
-    target: 'node20',
     conditions: ['@hearsay/source'],
   })
   const run = (mode: string) => {

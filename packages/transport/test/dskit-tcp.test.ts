@@ -27,7 +27,7 @@ function raw(address: string): { socket: Socket; closed: Promise<string> } {
   const socket = connect({ host: host!, port: Number(port), allowHalfOpen: true })
   open.push(() => socket.destroy())
   let got = ''
-  socket.on('data', (chunk) => {
+  socket.on('data', (chunk: Buffer) => {
     got += chunk.toString('latin1')
   })
   socket.on('error', () => {})
@@ -43,7 +43,7 @@ async function rawListener(onConnection?: (socket: Socket) => void) {
     socket.on('error', () => {})
     if (onConnection !== undefined) return onConnection(socket)
     const chunks: Buffer[] = []
-    socket.on('data', (chunk) => chunks.push(chunk))
+    socket.on('data', (chunk: Buffer) => chunks.push(chunk))
     socket.on('end', () => {
       frames.push(Buffer.concat(chunks))
       socket.end()

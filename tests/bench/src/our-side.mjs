@@ -29,7 +29,6 @@ export async function ourSide() {
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
     conditions: ['@hearsay/source'],
     logLevel: 'silent',
   })

@@ -17,7 +17,6 @@ await build({
   bundle: true,
   platform: 'node',
   format: 'esm',
-  target: 'node20',
   conditions: ['@hearsay/source'],
   sourcemap: 'inline',
   outfile,

@@ -50,7 +50,7 @@ function build(name: string, modfile: string, binary: string): void {
     })
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT')
-      throw new Error('the interop suites need Go 1.25 or newer on the PATH', { cause: error })
+      throw new Error('the interop suites need Go 1.27 or newer on the PATH', { cause: error })
     throw error
   }
   renameSync(fresh, binary)

@@ -23,7 +23,7 @@ export function go(args, cwd, env = {}) {
     env: { ...process.env, GOFLAGS: '-buildvcs=false', GOWORK: 'off', ...env },
     maxBuffer: 64 * 1024 * 1024,
   })
-  if (error) throw new Error('this runs the real Go libraries and needs Go 1.25 or newer: install it and try again.')
+  if (error) throw new Error('this runs the real Go libraries and needs Go 1.27 or newer: install it and try again.')
   if (status !== 0) throw new Error(`go ${args.join(' ')} failed:\n${stdout}${stderr}`)
   return stdout
 }

@@ -17,7 +17,7 @@ export async function withSourceModule(module, use) {
     server: { middlewareMode: true, hmr: false, ws: false, watch: null },
     optimizeDeps: { noDiscovery: true },
     // `await using` is not yet in every Node.
-    oxc: { target: 'node20' },
+    oxc: { target: 'node26' },
     resolve: { conditions },
     ssr: { resolve: { conditions, externalConditions: conditions } },
   })

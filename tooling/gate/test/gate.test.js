@@ -240,7 +240,7 @@ describe('the retry policy', () => {
   })
 
   it('accepts a script only if each of its failures is a failed download', () => {
-    const download = 'FAIL fetch Node 22\nnpm install ended with 1\nnpm error code ECONNRESET\n'
+    const download = 'FAIL fetch Deno and Bun\nnpm install ended with 1\nnpm error code ECONNRESET\n'
     const disagreement = 'FAIL a cluster of both\nthey do not agree\n'
     expect(hasOnlyFailedDownloads(`ok   build\n${download}`, 1)).toBe(true)
     expect(hasOnlyFailedDownloads('npm error code ETIMEDOUT\n', 1)).toBe(true)

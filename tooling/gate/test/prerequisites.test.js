@@ -22,7 +22,7 @@ function runWith(programs, ...args) {
 
 describe.skipIf(process.platform === 'win32')('.ci/run', () => {
   it('names all missing and outdated prerequisites at once, and counts them as failed', () => {
-    const { status, stdout } = runWith({ node: 'v20.9.0', go: 'go version go1.19.8 linux/amd64' })
+    const { status, stdout } = runWith({ node: 'v24.9.0', go: 'go version go1.26.8 linux/amd64' })
     for (const name of ['Node.js', 'npm', 'git', 'pgrep', 'root', 'Go', 'micromamba'])
       expect(stdout).toContain(`  - ${name}`)
     expect(stdout.split('\n').at(-2)).toBe(`0 passed, ${stdout.match(/^ {2}- /gm).length} failed`)
@@ -30,7 +30,7 @@ describe.skipIf(process.platform === 'win32')('.ci/run', () => {
   })
 
   it('starts the check stage without Go, micromamba or namespaces', () => {
-    const result = runWith({ node: 'v22.0.0 "$@"', npm: '', git: '', ps: '', pgrep: '' }, 'check')
-    expect(result).toMatchObject({ status: 0, stdout: 'v22.0.0 tooling/gate/main.mjs check\n' })
+    const result = runWith({ node: 'v26.0.0 "$@"', npm: '', git: '', ps: '', pgrep: '' }, 'check')
+    expect(result).toMatchObject({ status: 0, stdout: 'v26.0.0 tooling/gate/main.mjs check\n' })
   })
 })

@@ -24,7 +24,6 @@ export async function bundle(options) {
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
     conditions: ['@hearsay/source'],
     external: ['nats', 'moleculer', 'undici', 'ioredis', 'pg', 'socket.io', '@socket.io/redis-adapter', 'ws', 'yjs'],
     banner: { js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" },

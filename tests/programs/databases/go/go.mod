@@ -1,6 +1,6 @@
 module leases
 
-go 1.25.0
+go 1.27.0
 
 require (
 	github.com/go-logr/logr v1.4.2

@@ -27,7 +27,6 @@ export const buildHolder = (): Promise<unknown> =>
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
     conditions: ['@hearsay/source'],
     external: ['pg', 'etcd3', 'ioredis', '@kubernetes/client-node', 'esbuild'],
     outfile: program,

@@ -32,7 +32,6 @@ export async function buildReleased(release: Release): Promise<() => void> {
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
     conditions: ['@hearsay/source'],
     external: ['pg', 'etcd3', 'ioredis', '@kubernetes/client-node'],
     outfile: program,

@@ -39,7 +39,6 @@ async function bundle(source: string, outfile: string): Promise<void> {
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
     conditions: ['@hearsay/source'],
     external: ['pg', 'node-cron', '@nestjs/*'],
     outfile,

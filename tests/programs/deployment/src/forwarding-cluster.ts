@@ -99,7 +99,6 @@ export class ForwardingCluster {
       bundle: true,
       platform: 'node',
       format: 'esm',
-      target: 'node20',
       conditions: ['@hearsay/source'],
       banner: { js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" },
     })

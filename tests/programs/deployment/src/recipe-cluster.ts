@@ -78,7 +78,6 @@ export class RecipeCluster {
       bundle: true,
       platform: 'node',
       format: 'esm',
-      target: 'node20',
       conditions: ['@hearsay/source'],
       banner: { js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" },
     })

@@ -16,7 +16,7 @@ import { join } from 'node:path'
 import { runProgram } from '@hearsay/test-kit/processes/typescript.mjs'
 
 if (spawnSync('go', ['version']).error) {
-  console.error('verdicts.mjs needs Go 1.25 or newer on the PATH')
+  console.error('verdicts.mjs needs Go 1.27 or newer on the PATH')
   process.exit(1)
 }
 

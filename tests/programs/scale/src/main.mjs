@@ -26,7 +26,6 @@ await build({
   bundle: true,
   platform: 'node',
   format: 'esm',
-  target: 'node20',
   conditions: ['@hearsay/source'],
   banner: { js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" },
   outdir: folder,

@@ -29,7 +29,6 @@ async function load(source) {
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
     conditions: ['@hearsay/source'],
     sourcemap: 'inline',
     // These packages load files relative to their own location, so they cannot be bundled.

@@ -1,5 +1,5 @@
 module hearsay.test/differential
 
-go 1.25.0
+go 1.27.0
 
 require github.com/hashicorp/memberlist v0.7.0

@@ -1,5 +1,5 @@
 module hearsay.test/expansion-oracle
 
-go 1.25.0
+go 1.27.0
 
 require github.com/drone/envsubst v1.0.3

@@ -1,6 +1,6 @@
 module hearsay.test/memberlist-peer
 
-go 1.25.0
+go 1.27.0
 
 replace hearsay.test/lines => ../lines
 

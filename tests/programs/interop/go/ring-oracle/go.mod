@@ -1,6 +1,6 @@
 module hearsay.test/ring-oracle
 
-go 1.25.8
+go 1.27.0
 
 replace hearsay.test/lines => ../lines
 

@@ -27,7 +27,6 @@ export async function buildProgram(commit?: string): Promise<Program> {
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
     conditions: ['@hearsay/source'],
     outfile: path,
     logLevel: 'silent',

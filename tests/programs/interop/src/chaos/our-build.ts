@@ -21,7 +21,6 @@ async function built(source: string): Promise<string> {
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
     conditions: ['@hearsay/source'],
     write: false,
     logLevel: 'silent',

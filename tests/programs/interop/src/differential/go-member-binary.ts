@@ -71,7 +71,7 @@ function go(args: readonly string[], cwd: string): string {
     })
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT')
-      throw new Error('the interop suites need Go 1.25 or newer on the PATH', { cause: error })
+      throw new Error('the interop suites need Go 1.27 or newer on the PATH', { cause: error })
     throw error
   }
 }

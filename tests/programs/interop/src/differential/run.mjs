@@ -19,7 +19,7 @@ import { fileURLToPath } from 'node:url'
 import { createViteServer } from 'vitest/node'
 
 if (spawnSync('go', ['version']).error) {
-  console.error('run.mjs needs Go 1.25 or newer on the PATH')
+  console.error('run.mjs needs Go 1.27 or newer on the PATH')
   process.exit(1)
 }
 

@@ -14,7 +14,7 @@ const options = { bindAddress: '127.0.0.1', logger: false } as const
 if (process.argv[2] === 'member') {
   const join = ['a.test:7946', 'dns+b.test:7946', 'dnssrv+c.test', '127.0.0.1:7946']
   const node = await createNode({ ...options, bindPort: 0, join, joinTimeoutMs: 2000 })
-  process.send!(node.members().length, () => process.disconnect())
+  process.send!(node.members().length, () => process.disconnect!())
   await node.leave()
 } else {
   assert.deepEqual(networkInterfaces(), {}, 'run this program with unshare --net --mount')

@@ -34,7 +34,6 @@ async function bundle(version: Version): Promise<string> {
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
     conditions: ['@hearsay/source'],
     write: false,
     logLevel: 'silent',

@@ -18,7 +18,6 @@ export async function importAt<Exports>(commit: string, source: string): Promise
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
     conditions: ['@hearsay/source'],
     nodePaths: [join(root, 'packages/kv/node_modules')],
     outfile,

@@ -40,7 +40,6 @@ export async function withProgram<T>(
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
     conditions: ['@hearsay/source'],
     banner: { js: SWITCH_PRELUDE },
     outfile: file,

@@ -33,7 +33,7 @@ it('keeps running instances healthy for every kind of reader, and times out the 
   const request = new Request('http://localhost/api/v1/overview', { headers: { authorization: 'Bearer token' } })
   const overview = await (await cluster.finish(Promise.resolve(admin.fetch(request)))).json()
   admin.close()
-  expect(overview.node.findings ?? []).toEqual([])
+  expect((overview as { node: { findings?: unknown[] } }).node.findings ?? []).toEqual([])
 
   crashed!.process.crash()
   frozen!.process.pause(70_000)

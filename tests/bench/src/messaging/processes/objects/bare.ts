@@ -19,7 +19,7 @@ function channel(socket: Socket, key: Uint8Array | undefined, onBatch: OnBatch):
   const sealer = new BodySealer()
   const opener = new BodyOpener()
   // Loopback does not split writes this small.
-  socket.on('data', (chunk) => {
+  socket.on('data', (chunk: Buffer) => {
     for (let at = 0; at < chunk.length; at += 1 + chunk[at]!) {
       const body = chunk.subarray(at + 1, at + 1 + chunk[at]!)
       onBatch(key ? opener.open(body, [key], context)! : body)
