@@ -1,4 +1,4 @@
-// Generates docs/reference/configuration.md from the daemon's flag table: each setting with its three names, its
+// Generates docs/reference/configuration.md from the daemon's flag table: each setting with its names, its
 // defaults and its meaning. `npm run generate` writes the page; with `--check` it fails if the page is out of date.
 
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -10,10 +10,11 @@ import { importSource } from './source.mjs'
 const page = join(root, 'docs', 'reference', 'configuration.md')
 const introduction = `# Settings of hearsayd
 
-[Configuration](../configuration.md) explains how flags, environment variables and YAML keys combine. This page is generated from the source by
-\`npm run generate\`.`
+[Configuration](../configuration.md) explains how flags, environment variables and YAML keys combine. Their names follow from each other:
+\`-memberlist.bind-port\` is \`HEARSAY_MEMBERLIST_BIND_PORT\` and \`memberlist.bind_port\`. A YAML key that differs is given in parentheses, and
+† marks a flag without one. This page is generated from the source by \`npm run generate\`.`
 
-const { flags, profileNames, defaultsOf, environmentName, yamlPath } = await importSource(
+const { flags, profileNames, defaultsOf, yamlPath } = await importSource(
   'packages/config/src/flags',
   'flag.ts',
   'flags.ts',
@@ -34,26 +35,28 @@ function sections() {
     .join('\n')
 }
 
-/** A list, because the three names of a setting are too long to fit side by side in a table. */
+/** A list, because the names and the descriptions are too long to fit side by side in a table. */
 function list(entries) {
-  return entries.flatMap(([name, flag]) => [
-    `- **\`-${name}\`**: ${flag.help}`,
-    ...[
-      ['Default', defaults(flag)],
-      ['YAML', code(yamlPath(name, flag))],
-      ['Variable', code(environmentName(name, flag))],
-    ].flatMap(([label, text]) => (text === '' ? [] : `  - ${label}: ${text}`)),
-  ])
+  return entries.map(([name, flag]) => {
+    const standard = defaults(flag)
+    return `- **\`-${name}\`**${yamlNote(name, flag)}: ${flag.help}.${standard && ` Default: ${standard}.`}`
+  })
 }
 
+/** Names the YAML key unless it follows from the flag. */
+function yamlNote(name, flag) {
+  const path = yamlPath(name, flag)
+  if (flag.isCommand || path === name.replaceAll('-', '_')) return ''
+  return path === undefined ? ' †' : ` (\`${path}\`)`
+}
+
+/** Formats the default of the first profile, and then the exceptions. Returns `''` if there is none. */
 function defaults(flag) {
   if (flag.isCommand) return ''
-  const texts = defaultsOf(flag, profileNames)
+  const [usual, ...others] = defaultsOf(flag, profileNames)
+  if (usual.text === '' && others.length === 0) return ''
   const shown = (text) => (text === '' ? 'none' : flag.defaultText === undefined ? `\`${text}\`` : text)
-  if (texts.length === 1) return shown(texts[0].text)
-  return texts.map(({ text, profiles }) => `${profiles.join(', ')}: ${shown(text)}`).join('; ')
-}
-
-function code(text) {
-  return text === undefined ? '' : `\`${text}\``
+  return [shown(usual.text), ...others.map(({ text, profiles }) => `${shown(text)} under ${profiles.join(', ')}`)].join(
+    '; ',
+  )
 }

@@ -16,9 +16,11 @@ const page = ['node', 'kv', 'ring', 'transport']
 
 /** Returns every documented option of a call as `undefined`, with nested options inside their group. */
 function nothing(call: string): Record<string, undefined | object> {
-  const [, section = ''] = page.split(`\n## ${call}\n`)
+  const [section = ''] = page.split(`\n## ${call}\n`)[1]!.split('\n## ')
+  // The options that another call describes follow the table, between links to that call.
+  const shared = section.split(/^(?:Also takes|Takes) /m)[1]?.replace(/\[.*?\]\(.*?\)/g, '') ?? ''
   const options: Record<string, undefined | object> = {}
-  for (const [, path = ''] of section.split('\n## ')[0]!.matchAll(/^\| `([\w.]+)`/gm)) {
+  for (const [, path = ''] of [...section.matchAll(/^\| `([\w.]+)`/gm), ...shared.matchAll(/`([\w.]+)`/g)]) {
     const names = path.split('.')
     const group = names.slice(0, -1).reduce((at, name) => {
       at[name] ??= {}
@@ -54,6 +56,10 @@ it('createNode treats undefined options as omitted', () => {
   expect(Object.values(settings)).not.toContain(undefined)
 })
 
+it('node.events treats an undefined signal as omitted', () => {
+  expect(() => node.events({ signal: undefined })).not.toThrow()
+})
+
 it.each<[string, (options: object) => unknown]>([
   ['new KvStore(options)', (options) => new KvStore(options).close()],
   ['memoryNetwork(options)', (options) => memoryNetwork(options)],
@@ -64,7 +70,6 @@ it.each<[string, (options: object) => unknown]>([
   ['node.kv.cas(key, type, fn, options)', (options) => node.kv.cas('c', counter, (n) => n?.add(1), options)],
   ['node.kv.watch(name, options)', (options) => node.kv.watch('n', options)],
   ['node.kv.whenPropagated(key, options)', (options) => node.kv.whenPropagated('n', options)],
-  ['node.events(options)', (options) => node.events(options)],
   ['node.send(to, body, options)', (options) => node.send(node.name, 'hello', options)],
   ['node.ring(key, options)', (options) => node.ring('workers', options)],
   ['ring.join(options)', (options) => node.ring('workers').join(options)],

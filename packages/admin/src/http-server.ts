@@ -8,9 +8,10 @@ import { type NodeListener, requestListener } from './node.ts'
 
 /**
  * Maximum number of open HTTP connections. A new connection beyond this replaces the one that has been idle longest.
+ * @limit
  */
 const MAX_CONNECTIONS = 512
-/** Maximum number of pipelined requests on one connection. A client that sends more is disconnected. */
+/** Maximum number of pipelined requests on one connection. A client that sends more is disconnected. @limit */
 const MAX_PIPELINED_REQUESTS = 16
 /** Time that a client has to read the error response to a malformed request before its connection is destroyed. */
 const REFUSAL_GRACE_MS = 1000

@@ -124,7 +124,7 @@ const toJson = ({ entries, ...dump }: Dump) => ({
   }),
 })
 
-/** Maximum input size of `hearsay decode`. It is far above the size of any packet or push/pull. */
+/** Maximum input size of `hearsay decode`. It is far above the size of any packet or push/pull. @limit */
 export const MAX_INPUT_BYTES = 64 * 1024 * 1024
 
 /** The input bytes, or an error phrase to print after the name of the input. */

@@ -23,7 +23,7 @@ export const wallNow = (): UnixMs => Date.now() as UnixMs
 
 export const sleep = (ms: number): Promise<void> => setTimeout(ms)
 
-/** Maximum size of a value or key on standard input. */
+/** Maximum size of a value or key on standard input. @limit */
 const MAX_STDIN_BYTES = 64 * 1024 * 1024
 
 /**

@@ -36,7 +36,7 @@ import { hasOddSpace, repairWhitespace } from './whitespace.ts'
 import { NOT_YAML, readYaml } from './yaml.ts'
 import type { Entry, Value } from './yaml-value.ts'
 
-/** Maximum size of a configuration file. A larger file is most likely the wrong one. */
+/** Maximum size of a configuration file. A larger file is most likely the wrong one. @limit */
 export const MAX_CONFIG_FILE_BYTES = 4 * 1024 * 1024
 
 /** Maximum number of problems reported for one file. */

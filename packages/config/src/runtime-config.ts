@@ -12,7 +12,7 @@ import { NOT_YAML, readYamlInSteps } from './yaml.ts'
 import { finish, type Steps } from './yaml-scan.ts'
 import type { Value } from './yaml-value.ts'
 
-/** Maximum size of a runtime configuration file, which also holds the limits of all tenants. */
+/** Maximum size of a runtime configuration file, which also holds the limits of all tenants. @limit */
 const MAX_RUNTIME_CONFIG_BYTES = 16 * 1024 * 1024
 /** Interval between checks for a changed file. */
 const POLL_MS = 1000

@@ -8,7 +8,7 @@ import { whyUnreadable } from './unreadable.ts'
 /** Maximum size of the file of the API token, including white space. */
 const MAX_TOKEN_FILE_BYTES = 64 * 1024
 
-/** Maximum length of the API token. A longer one most likely comes from the wrong file. */
+/** Maximum length of the API token. A longer one most likely comes from the wrong file. @limit */
 const MAX_TOKEN_BYTES = 4096
 
 /**

@@ -1,21 +1,23 @@
 /** Splits YAML into a syntax tree in steps, and enforces the limits while it does. */
 import { CST, Lexer, type LineCounter, Parser } from 'yaml'
 
-/** Maximum nesting depth of the blocks and lists in a YAML file. */
+/** Maximum nesting depth of the blocks and lists in a YAML file. @limit */
 const MAX_YAML_DEPTH = 64
 
 /**
  * Maximum number of keys, values, punctuation marks, spaces and line ends in a YAML file, apart from the tenants of a
  * runtime file. That is about 60,000 lines.
+ * @limit
  */
 const MAX_YAML_TOKENS = 400_000
 
-/** Maximum number of characters of one key, value or comment in a YAML file. */
+/** Maximum number of characters of one key, value or comment in a YAML file. @limit */
 const MAX_YAML_VALUE_LENGTH = 1024 * 1024
 
 /**
  * Maximum number of characters in a YAML file, apart from the tenants of a runtime file. The parser needs about 32
  * bytes for each character in double quotes.
+ * @limit
  */
 const MAX_YAML_LENGTH = 4 * 1024 * 1024
 

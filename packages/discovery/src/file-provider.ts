@@ -5,7 +5,7 @@ import { decodeText, pollFile } from '@hearsay/runtime/internal/files'
 import type { SeedProvider } from './seed-list.ts'
 import { readStart } from './system.ts'
 
-/** Maximum size of a seed file. A larger file is most likely the wrong one. */
+/** Maximum size of a seed file. A larger file is most likely the wrong one. @limit */
 export const MAX_SEED_FILE_BYTES = 4 * 1024 * 1024
 
 /**

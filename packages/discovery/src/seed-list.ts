@@ -47,7 +47,7 @@ export const isSeedSource = (source: unknown): source is SeedSource => {
   return typeof source === 'function' || (typeof name === 'string' && typeof seeds === 'function')
 }
 
-/** Maximum number of seeds used from one provider. Further ones are ignored. */
+/** Maximum number of seeds used from one provider. Further ones are ignored. @limit */
 export const MAX_PROVIDED_SEEDS = 10_000
 
 /** A provider and the seeds that it last returned. */

@@ -2,7 +2,7 @@
 import { EtcdError } from './errors.ts'
 import { AttemptFailure } from './failures.ts'
 
-/** Maximum size of one response from etcd. */
+/** Maximum size of one response from etcd. @limit */
 const MAX_RESPONSE_BYTES = 32 * 1024 * 1024
 const HEADER_BYTES = 5
 

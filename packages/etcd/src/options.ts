@@ -55,7 +55,7 @@ export interface Settings {
   readonly timeoutMs: number
 }
 
-/** Maximum number of endpoints per client. */
+/** Maximum number of endpoints per client. @limit */
 const MAX_ENDPOINTS = 64
 const DEFAULT_PORT = 2379
 const DEFAULT_TIMEOUT_MS = 5000

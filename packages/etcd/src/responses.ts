@@ -18,6 +18,7 @@ export interface WatchResponse {
 /**
  * Maximum number of keys, changes or results in one response. Each takes far more memory than the two bytes that can
  * encode it.
+ * @limit
  */
 const MAX_RESPONSE_ITEMS = 100_000
 /** Maximum length of an authentication token, which is sent as a header with every request. */

@@ -45,7 +45,7 @@ export interface RenewRequest extends AcquireRequest {
   readonly fence: number
 }
 
-/** Maximum size of a record, in bytes of UTF-8. */
+/** Maximum size of a lease's record, in bytes. @limit */
 export const MAX_RECORD_BYTES = 1024
 
 /** Replaces the record of a lease if it still has the expected value. */

@@ -85,9 +85,9 @@ interface AcquireListener {
   readonly onDeadlock?: (error: LeaseError) => void
 }
 
-/** Maximum length of a lease name, in bytes. */
+/** Maximum length of a lease name, in bytes. @limit */
 export const MAX_LEASE_NAME_BYTES = 200
-/** Maximum length of the `holder` option, in bytes. */
+/** Maximum length of the `holder` option, in bytes. @limit */
 export const MAX_HOLDER_BYTES = 200
 /** Default of `durationMs`. */
 const DEFAULT_DURATION_MS = 10_000

@@ -7,7 +7,7 @@ import { withHiddenEntries } from './hidden-entries.ts'
 import type { Replica, ReplicaEntry } from './replica.ts'
 import { emptyValue, type RingValue, stateAs } from './values.ts'
 
-/** Maximum number of attempts per update. dskit makes ten. */
+/** Maximum number of attempts per update, where dskit makes ten. @limit */
 const MAX_CAS_ATTEMPTS = 20
 /** Backoff range after a repeated conflict. The jitter spreads out writers that started together. */
 const CONFLICT_PAUSE_MS = [5, 500] as const

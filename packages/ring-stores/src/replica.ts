@@ -7,7 +7,7 @@ import { covers, type KeyState, type Scope, type Snapshot } from './backend.ts'
 import { RingStoreError } from './errors.ts'
 import { decodeValue, emptyValue, type RingValue } from './values.ts'
 
-/** Maximum number of rings that one store discovers under its prefix, and of keys that it follows by name. */
+/** Maximum number of rings that one store discovers under its prefix, and keys that it follows by name. @limit */
 export const MAX_FOLLOWED_KEYS = 1024
 /** Maximum number of other keys under a prefix whose revision is remembered, so that they are decoded only once. */
 const MAX_SKIPPED_KEYS = 100_000

@@ -1,7 +1,7 @@
 /** Delivers events to the application, through listeners or through streams with bounded buffers. */
 import { whenAborted } from './cancellation.ts'
 
-/** Default number of events buffered for a slow reader. */
+/** Default number of events buffered for a slow reader. @limit */
 export const MAX_WAITING_EVENTS = 4096
 
 /** Buffers events for a reader. It may store them in a more compact form than the one that is read. */

@@ -4,6 +4,7 @@ import { type ProblemLogger, ThrottledLogger } from './logger.ts'
 /**
  * Maximum clock skew. Stores, rings and the HTTP API reject timestamps further in the future, so that one wrong clock
  * cannot make a value win every merge.
+ * @limit
  */
 export const MAX_CLOCK_DIFFERENCE_MS = 3_600_000
 

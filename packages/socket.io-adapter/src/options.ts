@@ -44,7 +44,7 @@ export interface EmitterOptions {
   readonly logger?: Pick<Logger, 'warn'> | false | undefined
 }
 
-/** Maximum length of the `key` option, in bytes. */
+/** Maximum length of the `key` option, in bytes. @limit */
 export const MAX_KEY_BYTES = 200
 
 export const DEFAULT_KEY = 'default'

@@ -4,7 +4,7 @@
  * types, maps and sets. Every array in this representation starts with a type tag.
  */
 
-/** Maximum nesting depth of a value. It also stops the traversal of a circular value. */
+/** Maximum nesting depth of a value. It also stops the traversal of a circular value. @limit */
 export const MAX_VALUE_DEPTH = 200
 
 const Tag = { array: 0, object: 1, undefined: 2, number: 3, bigint: 4, date: 5, binary: 6, map: 7, set: 8 } as const

@@ -12,9 +12,9 @@ export const MAX_PACKET_MESSAGES = 32_768
 export const MAX_PART_BYTES = 65_535
 /** Maximum nesting depth of compound and compressed messages. */
 export const MAX_WRAPPER_DEPTH = 8
-/** Maximum length of a cluster label. */
+/** Maximum length of a cluster label. @limit */
 export const MAX_LABEL_BYTES = 255
-/** Maximum decompressed size of one packet or stream message. */
+/** Maximum decompressed size of one packet or stream message. @limit */
 export const MAX_DECOMPRESSED_BYTES = 41_943_040
 /** Largest message that is sent compressed. Grafana's memberlist fork rejects larger decompressed data. */
 export const MAX_COMPRESSIBLE_BYTES = 22_020_096
@@ -28,7 +28,7 @@ export const MAX_NODE_STATES = 1_048_576
 export const MAX_UNUSUAL_NODE_STATES = 16_384
 /** Maximum size of one push/pull entry. */
 export const MAX_NODE_STATE_BYTES = 1_048_576
-/** Maximum size of a user message on a stream. */
+/** Maximum size of a user message on a stream. @limit */
 export const MAX_STREAM_USER_BYTES = 20_971_520
 /** Maximum size of a ping, ack, error or header on a stream. */
 export const MAX_SMALL_MESSAGE_BYTES = 1_048_576
@@ -36,7 +36,7 @@ export const MAX_SMALL_MESSAGE_BYTES = 1_048_576
 export const MAX_HELLO_BYTES = 64
 /** Maximum number of bytes read from one stream. */
 export const MAX_STREAM_BYTES = 192 * 1024 * 1024
-/** Maximum size of the encrypted body of one stream message. */
+/** Maximum size of the encrypted body of one stream message. @limit */
 export const MAX_FRAME_BYTES = 20_971_520
-/** Maximum number of keys in one keyring. Every key may be tried on every message. */
+/** Maximum number of keys in one keyring. Every key may be tried on every message. @limit */
 export const MAX_KEYS = 64

@@ -35,7 +35,8 @@ export function errorsPage({ checker, exports }, problems) {
       '',
       `## ${name}`,
       '',
-      `${summary} It is exported by ${from.map((entry) => `\`${entry}\``).join(', ')}.`,
+      // The summary of a class with one code is the cause in its table.
+      `${codes.length > 1 ? `${summary} ` : ''}Exported by ${from.map((entry) => `\`${entry}\``).join(', ')}.`,
       '',
       ...table(codes),
     ]),

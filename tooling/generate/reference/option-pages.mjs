@@ -1,10 +1,11 @@
-// Lays out the options as a page for each package, and an index that begins with the most common ones.
+// Lays out the options as a page for each package, and an index. Each option is described once, under the first call
+// that takes it, and the other calls link to that one.
 
 import { aligned } from '../table.mjs'
 
 /**
- * @typedef {{ path: string, type: string, standard: string, meaning: string }} Option
- * @typedef {{ call: string, about: string, options: Option[], alike: Set<string> }} Section
+ * @typedef {{ id: string, path: string, type: string, standard: string, meaning: string }} Option
+ * @typedef {{ call: string, options: Option[], alike: Set<string> }} Section
  */
 
 /** The options of `createNode` that most programs need. */
@@ -20,9 +21,6 @@ const COMMON = [
   'tags',
   'logger',
 ]
-const NOTE = 'Durations are in milliseconds. This page is generated from the source by `npm run generate`.'
-/** Number of calls that the index names for each package. */
-const LISTED_CALLS = 6
 
 /**
  * Returns the lines of each page, by its path in docs/reference.
@@ -30,58 +28,94 @@ const LISTED_CALLS = 6
  * @returns {[string, string[]][]}
  */
 export function optionPages(packages) {
-  return [['options.md', indexPage(packages)], ...Array.from(packages, packagePage)]
+  /** The link to the section that describes each option, by the option's id. */
+  const described = new Map()
+  const pages = Array.from(packages, ([name, sections]) => [
+    `options/${name}.md`,
+    [`# [Options](../options.md) of @hearsay/${name}`, ...packageLines(name, sections, described)],
+  ])
+  return [['options.md', indexPage(packages)], ...pages]
 }
 
 /** @param {Map<string, Section[]>} packages */
 function indexPage(packages) {
   const ofNode = packages.get('node')?.find(({ call }) => call === 'createNode(options)')?.options
-  const common = COMMON.map((name) => {
-    const option = ofNode?.find(({ path }) => path === name)
-    if (!option) throw new Error(`createNode has no option ${name}: update COMMON in ${import.meta.filename}`)
-    return option
-  })
+  for (const name of COMMON)
+    if (!ofNode?.some(({ path }) => path === name))
+      throw new Error(`createNode has no option ${name}: update COMMON in ${import.meta.filename}`)
   return [
     '# Options',
     '',
-    'Most programs need only these options of [`createNode`](options/node.md). The others are listed [by package](#all-options).',
+    `Most programs need only these options of [\`createNode\`](options/node.md): ${listed(COMMON)}.`,
     '',
-    ...table(common),
+    'A call is listed under the package that defines it, even if you import it from `@hearsay/node`. Durations are in',
+    'milliseconds, and `signal` is an `AbortSignal` that ends the call. An option without a default is unset. Your editor shows the full description of each',
+    'call and option. These pages are generated from the source by `npm run generate`.',
     '',
-    '## All options',
-    '',
-    `A call is listed under the package that defines it, even if you import it from \`@hearsay/node\`. ${NOTE}`,
-    ...Array.from(packages).flatMap(([name, sections]) => {
-      const calls = [...new Set(sections.map(({ call }) => `\`${call.slice(0, call.lastIndexOf('('))}\``))]
-      const listed = calls.slice(0, LISTED_CALLS).join(', ') + (calls.length > LISTED_CALLS ? ' and others' : '')
-      return ['', `### [@hearsay/${name}](options/${name}.md)`, '', listed]
-    }),
+    ...Array.from(packages.keys(), (name) => `- [@hearsay/${name}](options/${name}.md)`),
   ]
 }
 
 /**
- * @param {[string, Section[]]} entry
- * @returns {[string, string[]]}
+ * @param {string} name
+ * @param {Section[]} sections
+ * @param {Map<string, string>} described
  */
-function packagePage([name, sections]) {
-  const introduction = `[Options](../options.md) lists the most common options and the other packages. ${NOTE}`
-  return [`options/${name}.md`, [`# Options of @hearsay/${name}`, '', introduction, ...sections.flatMap(sectionLines)]]
+function packageLines(name, sections, described) {
+  const signalOnly = sections.filter(({ options }) => options.every(isSignal))
+  // Overloads share a heading.
+  const byCall = Map.groupBy(
+    sections.filter((section) => !signalOnly.includes(section)),
+    ({ call }) => call,
+  )
+  const lines = Array.from(byCall).flatMap(([call, overloads]) => {
+    const options = new Map(
+      overloads.flatMap((each) => each.options).map((option) => [option.path + option.id, option]),
+    )
+    const alike = overloads.flatMap((each) => [...each.alike]).filter((each) => each !== call)
+    return sectionLines(`${name}.md`, { call, options: [...options.values()], alike: new Set(alike) }, described)
+  })
+  const calls = signalOnly.flatMap(({ call, alike }) => [call, ...alike])
+  return calls.length === 0 ? lines : [...lines, '', '## Only a signal', '', listed(calls.map(nameOf))]
 }
 
-/** @param {Section} section */
-function sectionLines({ call, about, options, alike }) {
-  const others = [...alike].filter((each) => each !== call).map((each) => `\`${each}\``)
+/**
+ * @param {string} file
+ * @param {Section} section
+ * @param {Map<string, string>} described
+ */
+function sectionLines(file, { call, options, alike }, described) {
+  const own = options.filter((option) => !isSignal(option) && !described.has(option.id))
+  // A group that is described elsewhere stands for its members.
+  const shared = options.filter((option) => !own.includes(option))
+  const named = shared.filter(({ path }) => !shared.some((group) => path.startsWith(`${group.path}.`)))
+  const links = Map.groupBy(named, (option) => (isSignal(option) ? '' : ` as in ${described.get(option.id)}`))
+  const takes = Array.from(links, ([link, group]) => listed(group.map(({ path }) => path)) + link)
+  for (const { id } of own) described.set(id, `[\`${nameOf(call)}\`](${file}#${anchorOf(call)})`)
   return [
     '',
     `## ${call}`,
-    ...(about ? ['', about] : []),
-    ...(others.length > 0
-      ? ['', `${others.join(', ')} ${others.length === 1 ? 'has' : 'have'} the same options.`]
-      : []),
-    '',
-    ...table(options),
+    ...(alike.size > 0 ? ['', `Also for ${listed([...alike].map(nameOf))}.`] : []),
+    ...(own.length > 0 ? ['', ...table(own)] : []),
+    ...(takes.length > 0 ? ['', `${own.length > 0 ? 'Also takes' : 'Takes'} ${takes.join('; ')}.`] : []),
   ]
 }
+
+/** @param {Option} option */
+const isSignal = ({ path }) => path === 'signal'
+
+/** @param {string[]} names */
+const listed = (names) => Array.from(new Set(names), (name) => `\`${name}\``).join(', ')
+
+/** @param {string} call */
+const nameOf = (call) => call.slice(0, call.lastIndexOf('('))
+
+/** @param {string} heading */
+const anchorOf = (heading) =>
+  heading
+    .toLowerCase()
+    .replace(/[^\w -]/g, '')
+    .replaceAll(' ', '-')
 
 /**
  * The default follows the description, because a column of its own would leave little width for either.
@@ -89,8 +123,9 @@ function sectionLines({ call, about, options, alike }) {
  */
 function table(options) {
   const rows = options.map(({ path, type, standard, meaning }) => {
-    const suffix = standard === 'required' ? '**Required.**' : standard && `**Default:** ${standard}.`
-    return [`\`${path}\``, type, `${meaning} ${suffix}`].map((cell) => cell.replaceAll('|', '\\|').trim())
+    const suffix =
+      standard === 'required' ? '**Required.**' : standard && standard !== 'none' && `**Default:** ${standard}.`
+    return [`\`${path}\``, type, `${meaning} ${suffix || ''}`].map((cell) => cell.replaceAll('|', '\\|').trim())
   })
   return aligned([['Option', 'Type', 'Description'], ...rows])
 }

@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from 'node:util'
 import ts from 'typescript'
 import { root } from '../../bootstrap/checkout.mjs'
 import { declared, isInternal, isOwn } from '../public-api.mjs'
+import { sentencesOf } from '../sentences.mjs'
 import { importSource } from '../source.mjs'
 
 /** The packages that applications use directly, which are listed first. */
@@ -40,14 +41,14 @@ export function collectOptions({ checker, exports }, problems) {
     })
     .sort((a, b) => rank(a) - rank(b))
   for (const exported of symbols)
-    for (const { call, about, type } of callsOf(exported)) {
+    for (const { call, type } of callsOf(exported)) {
       const options = rowsOf(type, '', call.startsWith('createNode('))
       if (options.length === 0) continue
       const [, name] = placeOf(declared(checker, exported)).split(sep)
       const sections = packages.get(name) ?? []
       const same = sections.find((section) => isDeepStrictEqual(section.options, options))
       if (same) same.alike.add(call)
-      else packages.set(name, [...sections, { call, about, options, alike: new Set() }])
+      else packages.set(name, [...sections, { call, options, alike: new Set() }])
     }
   return packages
 
@@ -63,7 +64,7 @@ export function collectOptions({ checker, exports }, problems) {
         if (!last || !takesOptions(last) || isDeprecated(signature) || isInternal(signature)) return []
         // A destructured parameter has no name.
         const names = parameters.map((each) => (each.name.startsWith('__') ? 'options' : each.name))
-        return [{ call: `${called}(${names.join(', ')})`, about: commentOf(signature), type: last.type }]
+        return [{ call: `${called}(${names.join(', ')})`, type: last.type }]
       })
     const type = symbol.flags & ts.SymbolFlags.Value ? checker.getTypeOfSymbol(symbol) : undefined
     const isObject = symbol.flags & (ts.SymbolFlags.Class | ts.SymbolFlags.Interface)
@@ -101,8 +102,10 @@ export function collectOptions({ checker, exports }, problems) {
         const path = prefix + option.name
         const ofOption = checker.getNonNullableType(checker.getTypeOfSymbol(option))
         const { meaning, standard } = split(commentOf(option))
-        const group = isGroup(ofOption) ? rowsOf(ofOption, `${path}.`, isOfNode) : []
-        const shown = group.length > 0 ? 'object' : `\`${textOf(option, ofOption)}\``
+        // The members of `system` are an interface to implement, not options to choose.
+        const group = option.name !== 'system' && isGroup(ofOption) ? rowsOf(ofOption, `${path}.`, isOfNode) : []
+        const isFunction = ofOption.getCallSignatures().length > 0
+        const shown = isGroup(ofOption) ? 'object' : isFunction ? 'function' : `\`${textOf(option, ofOption)}\``
         const required = option.flags & ts.SymbolFlags.Optional ? '' : 'required'
         const usual = (isOfNode && group.length === 0 && ofProfiles(path)) || standard || required
         // An option that is declared inline in a signature is documented by the comment of the function.
@@ -110,7 +113,8 @@ export function collectOptions({ checker, exports }, problems) {
         if (!takesUndefined(option))
           problems.push(`${placeOf(option)}: the type of ${path} needs "| undefined", for process.env.NAME`)
         if (meaning === '' && !isInline) problems.push(`${placeOf(option)}: the option ${path} has no comment`)
-        return [{ path, type: shown, standard: usual, meaning }, ...group]
+        const id = `${option.name} ${meaning} ${standard === 'none' ? '' : standard}`
+        return [{ id, path, type: shown, standard: usual, meaning }, ...group]
       })
   }
 
@@ -146,15 +150,9 @@ export function collectOptions({ checker, exports }, problems) {
   /** Returns the type as written in the source. An indexed access type is resolved instead. */
   function textOf(option, type) {
     const [declaration] = option.declarations
-    // The `type` of a method's declaration is only its return type.
-    const parameters =
-      ts.isFunctionLike(declaration) && !ts.isAccessor(declaration)
-        ? `(${declaration.parameters.map((each) => each.getText()).join(', ')}) => `
-        : ''
-    const written = declaration.type && (parameters + declaration.type.getText()).replace(/\s+/g, ' ')
+    const written = declaration.type?.getText().replaceAll('readonly ', '').replace(/\s+/g, ' ')
     // Such a type describes an object of another package, which the option's description names.
     if (written?.includes('@internal')) return 'object'
-    if (parameters && written) return written
     return written && !written.includes("['")
       ? written.replace(/^\| /, '').replace(/^\((.*)\) \| undefined$|^(.*) \| undefined$/, '$1$2')
       : checker.typeToString(type)
@@ -172,12 +170,23 @@ const placeOf = ({ declarations: [declaration] }) => {
 
 const isDeprecated = (declaration) => (declaration.getJsDocTags?.() ?? []).some(({ name }) => name === 'deprecated')
 
-/** Splits a comment into its meaning and its default, which is a separate sentence that begins with "Default". */
+/** Matches a sentence that states a requirement or a range, or what a particular value or a condition does. */
+const RULE =
+  /\b(must|[Rr]equire[sd]?|[Nn]eeds|[Cc]annot|[Aa]t (least|most)|disables?|never|Implies)\b|^(If|With|Without|Otherwise|From|0|`[^`]+`:?) /
+
+/**
+ * Splits a comment into its meaning and its default, which is a separate sentence that begins with "Default". The
+ * meaning is the first sentence and those that state a rule. The editor's tooltip shows the rest.
+ */
 function split(comment) {
-  const sentences = comment.split(/(?<=\.) (?=[A-Z`])/)
-  const isDefault = (sentence) => /^Defaults?\b/.test(sentence)
-  const standard = sentences.filter(isDefault).map((sentence) => sentence.replace(/^Defaults?:? |\.$/g, ''))
-  return { meaning: sentences.filter((sentence) => !isDefault(sentence)).join(' '), standard: standard.join('; ') }
+  const sentences = sentencesOf(comment)
+  const isDefault = (sentence, at) =>
+    /^Defaults?\b/.test(sentence) || (sentence.startsWith('Otherwise ') && isDefault(sentences[at - 1], at - 1))
+  const standard = sentences
+    .filter(isDefault)
+    .map((sentence) => sentence.replace(/^Defaults?:? |\.$/g, '').replace(/^Otherwise/, 'otherwise'))
+  const meaning = sentences.filter((sentence, at) => !isDefault(sentence, at) && (at === 0 || RULE.test(sentence)))
+  return { meaning: meaning.join(' '), standard: standard.join('; ') }
 }
 
 /**

@@ -11,7 +11,7 @@ import { translate, typeFor, visibleOf, writable, writeTo } from './kv.ts'
 import { prepare } from './prepare-write.ts'
 import { valueText } from './value-text.ts'
 
-/** Maximum size of a backup of the store. */
+/** Maximum size of a backup of the store. @limit */
 export const MAX_BACKUP_BYTES = 256 * 1024 * 1024
 
 /** The `format` field of a backup. */

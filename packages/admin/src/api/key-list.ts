@@ -7,7 +7,7 @@ import { sortInSteps } from '../pace.ts'
 
 /** Number of key names that are indexed or looked up in one step. */
 const NAMES_PER_STEP = 64
-/** Largest `limit` of a page of keys. */
+/** Largest `limit` of a page of keys. @limit */
 export const MAX_PAGE_KEYS = 1_000_000
 
 /** An entry in the list of keys. */

@@ -5,7 +5,7 @@
 import { ProblemError } from '../http/requests.ts'
 import { unassigned, unicodeVersion, unprintable } from './generated/go-unicode.ts'
 
-/** Maximum length of a label set, in characters. */
+/** Maximum length of a label set, in characters. @limit */
 const MAX_LABELS_LENGTH = 16_384
 
 type Label = readonly [name: string, value: string]

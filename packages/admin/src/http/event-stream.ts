@@ -6,7 +6,7 @@ import type { AdminSystem } from '../system.ts'
 import { EncodedJson } from './json-text.ts'
 import { ProblemError } from './requests.ts'
 
-/** Maximum number of open event streams, across all routes. */
+/** Maximum number of open event streams, across all routes. @limit */
 export const MAX_STREAMS = 64
 /**
  * Interval between heartbeat comments on an event stream. They detect dead connections and stop proxies from closing

@@ -4,9 +4,9 @@ import type { AdminNode } from '../admin-node.ts'
 /** The label value under which everything without a series of its own is counted. */
 export const OTHER = '_OTHER'
 
-/** Rings that have series in `/metrics`. Further rings are counted in `hearsay_rings_omitted`. */
+/** Rings that have series in `/metrics`. Further rings are counted in `hearsay_rings_omitted`. @limit */
 export const MAX_MEASURED_RINGS = 32
-/** Zones of one ring that have series in `/metrics`. */
+/** Zones of one ring that have series in `/metrics`. @limit */
 export const MAX_MEASURED_ZONES = 16
 /** Members that `/metrics` names for a skewed clock, and for a broken link. */
 export const MAX_MEASURED_MEMBERS = 32

@@ -21,7 +21,7 @@ import { ringSettings } from '../ring-settings.ts'
 import { wallNow } from '../system.ts'
 import { entriesOf, membersIn, partitionRingsIn, ringsIn } from './member-state.ts'
 
-/** Maximum number of addresses that one run of `doctor` queries. */
+/** Maximum number of addresses that one run of `doctor` queries. @limit */
 const MAX_ASKED_ADDRESSES = 5000
 /** Maximum number of requests in flight. Each one holds a member's full state in memory. */
 const MAX_CONCURRENT_REQUESTS = 32

@@ -27,6 +27,7 @@ const MAX_LABEL_BYTES = 255
 /**
  * Maximum length of `-memberlist.nodename`. Names are limited to 255 bytes, and `-memberlist.randomize-node-name` adds
  * nine.
+ * @limit
  */
 const MAX_NAME_BYTES = 255 - 9
 const MAX_COUNT = 1_000_000

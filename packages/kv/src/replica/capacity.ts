@@ -11,7 +11,7 @@ import type { Result } from './inputs-effects.ts'
 import type { Merge } from './merge.ts'
 import { RESERVED_SHARE, reserveOf } from './reserves.ts'
 
-/** Default limit on the size of an outgoing full state: the most that other members accept. */
+/** Default limit on the size of an outgoing full state: the most that other members accept. @limit */
 export const MAX_SENT_STATE_BYTES = 64 * 1024 * 1024
 
 /** The remedies in the message of STORE_FULL. */

@@ -15,7 +15,10 @@ import { isPlausible, type UnixMs } from '../types/system.ts'
 import type { Removal } from '../types/value-type.ts'
 import { BUCKETS, type BucketSums, digestOf, placeOf } from './digests.ts'
 
-/** Maximum number of records in the deletion log, at 26 bytes each. On overflow, the oldest eighth is discarded. */
+/**
+ * Maximum number of records in the deletion log, at 26 bytes each. On overflow, the oldest eighth is discarded.
+ * @limit
+ */
 export const MAX_LOGGED_DELETIONS = 262_144
 
 /** Maximum number of changed records that are tracked between two saves. Beyond it, the whole log is saved. */

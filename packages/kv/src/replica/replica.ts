@@ -22,7 +22,7 @@ import { correctionItem, correctionPair, StaleData } from './stale-data.ts'
 import { StoreClock } from './store-clock.ts'
 import { type Absence, asDeleted, Deletions, untypedDeletion } from './unknown-deletions.ts'
 
-/** Default key limit of a store. For comparison, Mimir's HA tracker uses tens of thousands of keys. */
+/** Default key limit of a store. For comparison, Mimir's HA tracker uses tens of thousands of keys. @limit */
 export const DEFAULT_MAX_KEYS = 262_144
 
 /** Default retention for a deleted key. dskit's 30 s is shorter than the push/pull interval of a large cluster. */

@@ -4,7 +4,7 @@ import type { UnixMs } from '../types/system.ts'
 import type { AnyValueType } from '../types/value-type.ts'
 import { type KvPair, valueBytes } from './codec.ts'
 
-/** Maximum total size of the stored values with undeclared types. */
+/** Maximum total size of the stored values with undeclared types. @limit */
 export const MAX_UNDECLARED_BYTES = 1024 * 1024
 
 /** Overhead charged for each pair, so that the byte limit also bounds the number of tiny pairs. */

@@ -13,7 +13,10 @@ export interface Arrivals {
 /** Default number of broadcasts per key that may wait to be merged: dskit's `processed-messages-queue-size`. */
 export const DEFAULT_INBOX_PAIRS_PER_KEY = 1024
 
-/** Maximum total size of the pairs waiting to be merged, across all keys: four full states of the maximum size. */
+/**
+ * Maximum total size of the pairs waiting to be merged, across all keys. That is four full states of the maximum size.
+ * @limit
+ */
 export const MAX_INBOX_BYTES = 256 * 1024 * 1024
 
 /** Overhead charged for each queued pair, so that the byte limit also bounds the number of tiny pairs. */

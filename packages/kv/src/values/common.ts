@@ -10,7 +10,7 @@ import type { PlainValue } from './msgpack.ts'
 /** Maximum accepted timestamp: the latest time that a `Date` can represent. */
 export const MAX_TIMESTAMP_MS = 8.64e15
 
-/** Maximum length of a writer name, in characters. */
+/** Maximum length of a writer name, in characters. @limit */
 export const MAX_WRITER_LENGTH = 512
 
 /**

@@ -35,7 +35,7 @@ export function encodeValue(value: PlainValue): Uint8Array {
 /** Like {@link encodeValue}, for data that a store already holds, whose size the store's own limit bounds. */
 export const encodeStored = (value: PlainValue): Uint8Array => encodeData(value, '$', invalidValue)
 
-/** Maximum size of a value that an application writes: the default size of a whole store. */
+/** Maximum size of a value that an application writes: the default size of a whole store. @limit */
 const MAX_WRITTEN_BYTES = 64 * 1024 * 1024
 
 const writtenLimit: SizeLimit = {

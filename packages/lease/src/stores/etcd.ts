@@ -16,7 +16,7 @@ export interface EtcdLeasesOptions {
 /** Options of {@link etcdLeases} when the store makes its own connections. */
 export interface EtcdClusterOptions extends EtcdLeasesOptions, Omit<EtcdClientOptions, 'timeoutMs'> {}
 
-/** Maximum length of the etcd key prefix, in bytes. */
+/** Maximum length of the etcd key prefix, in bytes. @limit */
 const MAX_PREFIX_BYTES = 200
 const DEFAULT_PREFIX = 'hearsay/leases/'
 

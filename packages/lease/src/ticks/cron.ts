@@ -4,7 +4,7 @@
  * `cron-parser` 5.12 has another dialect: it rejects `monday` and `0,7`, and matches `0 0 1-31 * 1` every day.
  */
 
-/** Maximum length of a cron expression, in bytes. */
+/** Maximum length of a cron expression, in bytes. @limit */
 export const MAX_CRON_BYTES = 500
 /** Maximum number of days searched for a cron match. Leap days can be eight years apart. */
 const MAX_SEARCHED_DAYS = 8 * 366

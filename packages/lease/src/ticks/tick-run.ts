@@ -37,6 +37,7 @@ export interface TickRunSettings<Value> extends TickStoreSettings {
 /**
  * Maximum number of attempts to run one tick, so that a job that crashes its process does not take down every replica
  * in turn.
+ * @limit
  */
 const MAX_TICK_ATTEMPTS = 3
 /**

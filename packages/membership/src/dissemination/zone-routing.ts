@@ -5,7 +5,7 @@ import type { RoundChoice, Routing } from './peer-selection.ts'
 
 /** Role numbers, as dskit encodes them in metadata. Unknown numbers are preserved and treated as `member`. */
 export const ZoneRole = { member: 1, bridge: 2 } as const
-/** Maximum length of a zone name, in UTF-8 bytes. */
+/** Maximum length of a zone name, in UTF-8 bytes. @limit */
 export const MAX_ZONE_BYTES = 16
 
 const VERSION = 1

@@ -33,7 +33,7 @@ interface PendingPing extends Timed {
   readonly sentAtMs: number
 }
 
-/** Application pings in flight. */
+/** Application pings in flight. @limit */
 export const MAX_PENDING_PINGS = 4096
 
 /** The outcome for requests that are rejected because the local member has left. */

@@ -184,15 +184,15 @@ export function checkTuning(tuning: unknown, problems: OptionProblems): void {
   checkOptions(problems, tuning, checks, 'tuning')
 }
 
-/** Maximum length of a member name, in bytes. */
+/** Maximum length of a member name, in bytes. @limit */
 export const MAX_NAME_BYTES = 255
-/** Maximum size of a member's metadata, in bytes. */
+/** Maximum size of a member's metadata, in bytes. @limit */
 export const MAX_META_BYTES = 512
 /** Minimum packet budget of a transport, in bytes. A member's alive message must fit in one packet. */
 export const MIN_PACKET_BUDGET_BYTES = 512
 /** Largest `packetSizeBytes`: the largest payload of a UDP datagram over IPv4. */
 export const MAX_PACKET_SIZE_BYTES = 65_507
-/** Maximum size of the application payload in an ack, in bytes. It is also limited to half a packet. */
+/** Maximum size of the application payload in an ack, in bytes. It is also limited to half a packet. @limit */
 export const MAX_PING_PAYLOAD_BYTES = 512
 /** Notifications queued for listeners and hooks. Above the limit, the oldest is delivered immediately. */
 export const MAX_WAITING_NOTICES = 4096
@@ -202,7 +202,7 @@ export const MAX_WAITING_NOTICE_BYTES = 64 * 1024 * 1024
 export const MAX_REMEMBERED_SEEDS = 256
 /** Total addresses of all remembered seeds. */
 export const MAX_SEED_ADDRESSES = 256
-/** Size of the member table. Messages about further members are ignored. */
+/** Size of the member table. Messages about further members are ignored. @limit */
 export const MAX_MEMBERS = 65_536
 /** Entries in a received push/pull. A Go peer may know more dead members than this one keeps. */
 export const MAX_RECEIVED_STATES = 131_072
@@ -223,9 +223,9 @@ export const MAX_UNFINISHED_REQUEST_BYTES = 256 * 1024 * 1024
 export const JOIN_CONCURRENCY = 8
 /** Addresses that one join contacts before resolving the seeds again. */
 export const MAX_JOIN_BATCH = 100
-/** Broadcasts queued in each class other than `control`. */
+/** Broadcasts queued in each class other than `control`. @limit */
 export const MAX_QUEUED_ITEMS = 16_384
-/** Bytes queued in each class other than `control`. */
+/** Bytes queued in each class other than `control`. @limit */
 export const MAX_QUEUED_BYTES = 32 * 1024 * 1024
 /** Suspect and dead messages with this incarnation or a higher one are ignored. */
 export const ACCUSATION_CEILING = 2 ** 32 - 2 ** 16

@@ -50,6 +50,7 @@ export interface UnfinishedCalls {
 /**
  * Memory limit for the unfinished calls of all handlers, including aborted calls. One handler may use only as much as
  * remains free (at most half), so a stuck handler leaves capacity for the others. Its further requests are rejected.
+ * @limit
  */
 export const MAX_HANDLED_BYTES = 256 * 1024 * 1024
 /** Memory limit for a handler's unfinished calls, above which notifications for it are queued. */

@@ -14,7 +14,10 @@ export const PAUSE_BYTES = 4 * 1024 * 1024
  * again. Accepting more than a full send queue breaks that deadlock.
  */
 export const MUTUAL_PAUSE_BYTES = 1.5 * MAX_WAITING_BYTES
-/** Memory limit of the inbox if senders ignore backpressure. Further frames are dropped and reported as a gap. */
+/**
+ * Memory limit of the inbox if senders ignore backpressure. Further frames are dropped and reported as a gap.
+ * @limit
+ */
 export const MAX_INBOX_BYTES = 512 * 1024 * 1024
 /**
  * When the application has consumed nothing from a paused sender for this long, that sender's calls fail instead of

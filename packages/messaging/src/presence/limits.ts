@@ -1,15 +1,15 @@
 /** The limits of presence. They apply to local calls and to what other members send. */
 import { MessagingError } from '../errors.ts'
 
-/** Maximum length of a presence name, in UTF-8 bytes. */
+/** Maximum length of a presence name, in UTF-8 bytes. @limit */
 export const MAX_PRESENCE_NAME_BYTES = 255
-/** Maximum length of the key of a presence entry, in UTF-8 bytes. */
+/** Maximum length of the key of a presence entry, in UTF-8 bytes. @limit */
 export const MAX_PRESENCE_KEY_BYTES = 255
-/** The largest `meta` of a presence entry, encoded as MessagePack. */
+/** The largest `meta` of a presence entry, encoded as MessagePack. @limit */
 export const MAX_PRESENCE_META_BYTES = 4096
-/** Presence entries that one member can track, under all names together. */
+/** Presence entries that one member can track, under all names together. @limit */
 export const MAX_PRESENCE_ENTRIES = 250_000
-/** Total size of the names, keys and `meta` of the presence entries that one member tracks. */
+/** Total size of the names, keys and `meta` of the presence entries that one member tracks. @limit */
 export const MAX_PRESENCE_BYTES = 32 * 1024 * 1024
 /** Maximum number of changes in one presence update. This bounds the time for which an update blocks the event loop. */
 export const MAX_PRESENCE_UPDATE_CHANGES = 1024

@@ -6,7 +6,7 @@ import type { Abortable } from '../calls/call-types.ts'
 import { invalidArgument } from '../errors.ts'
 import type { MessageHeaders } from '../wire/headers.ts'
 
-/** The longest name of a stream, in bytes. */
+/** The longest name of a stream, in bytes. @limit */
 export const MAX_STREAM_NAME_BYTES = 200
 
 /** The second argument of a stream's handler. */

@@ -27,7 +27,7 @@ import type { StreamContext, StreamHandler, StreamOptions } from './definition.t
 import { localPair } from './local-pair.ts'
 import { MemberStream } from './member-stream.ts'
 
-/** The streams that one member may have opened, and separately those that it may have accepted. */
+/** The streams that one member may have opened, and separately those that it may have accepted. @limit */
 export const MAX_OPEN_STREAMS = 8192
 /** How long a leave waits for open streams. It cannot wait for their end, because a WebSocket has none. */
 const LEAVE_WAIT_MS = 5000

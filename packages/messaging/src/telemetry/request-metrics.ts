@@ -3,6 +3,7 @@
 /**
  * Request names that get metrics of their own, for sent and for handled requests each. Further names are counted under
  * `_OTHER`.
+ * @limit
  */
 export const MAX_MEASURED_REQUEST_NAMES = 100
 

@@ -32,11 +32,13 @@ import { callInSpan } from './tracing.ts'
 /**
  * Memory limit of one subscription's queue, reached if publishers do not await or the listener is stuck. Further
  * messages are dropped: `publish` rejects, and the subscription gets a gap.
+ * @limit
  */
 export const MAX_SUBSCRIPTION_QUEUE_BYTES = 64 * 1024 * 1024
 /**
  * Memory limit of all subscription queues, in which each message counts once. A queue may use as much as remains free,
  * so that stuck listeners leave capacity for the others.
+ * @limit
  */
 export const MAX_TOTAL_SUBSCRIPTION_QUEUE_BYTES = 256 * 1024 * 1024
 /**

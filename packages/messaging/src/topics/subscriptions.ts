@@ -23,7 +23,10 @@ const CALLS_PER_CLOCK_READ = 8
 /** How long listeners run in one event loop turn. */
 const listenerLimits: TurnLimits = { maxMs: 50, stepsPerClockRead: CALLS_PER_CLOCK_READ }
 
-/** Subscriptions of one member, over all topics. Further calls of `subscribe` fail with TOO_MANY_SUBSCRIPTIONS. */
+/**
+ * Subscriptions of one member, over all topics. Further calls of `subscribe` fail with TOO_MANY_SUBSCRIPTIONS.
+ * @limit
+ */
 export const MAX_SUBSCRIPTIONS = 500_000
 
 interface LocalTopic {

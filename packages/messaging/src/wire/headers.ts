@@ -5,11 +5,11 @@
 import { shown } from '@hearsay/runtime/internal'
 import { invalidArgument, MessagingError } from '../errors.ts'
 
-/** Maximum number of headers on one request or topic message. */
+/** Maximum number of headers on one request or topic message. @limit */
 export const MAX_HEADERS = 32
-/** The longest header name, in bytes. */
+/** The longest header name, in bytes. @limit */
 export const MAX_HEADER_NAME_BYTES = 128
-/** The largest total size of the names and values of the headers on one request or topic message. */
+/** The largest total size of the names and values of the headers on one request or topic message. @limit */
 export const MAX_HEADERS_BYTES = 16 * 1024
 
 /**

@@ -17,7 +17,7 @@ import {
 } from './instance-desc.ts'
 import { RingDesc } from './ring-desc.ts'
 
-/** Maximum uncompressed size of a ring to decode. 20,000 instances with 512 tokens each take 50 MB. */
+/** Maximum uncompressed size of a ring to decode. 20,000 instances with 512 tokens each take 50 MB. @limit */
 export const MAX_RING_BYTES = 64 * 1024 * 1024
 
 /** Size of the scratch buffer for heartbeats, enough for an instance with 3,000 tokens. */
@@ -65,7 +65,7 @@ function readSome(reader: RingReader): boolean {
   return true
 }
 
-/** Maximum number of instances in a ring to decode. */
+/** Maximum number of instances in a ring to decode. @limit */
 export const MAX_RING_INSTANCES = 131_072
 
 /** Average encoded bytes per token, used to estimate a ring's token count. Nearly all tokens take five bytes. */

@@ -6,6 +6,7 @@ import type { InstanceDesc } from './instance-desc.ts'
 /**
  * Maximum size of an instance's id, address or zone. With all three and the most tokens, an entry stays within
  * {@link MAX_ENTRY_BYTES}.
+ * @limit
  */
 export const MAX_INSTANCE_TEXT_BYTES: number = 32 * 1024
 

@@ -12,7 +12,7 @@ import type { Batch, InstanceCalls, Progress, PullOutcome } from './protocol.ts'
 
 /** Size at which a batch is full. A larger one would delay the requests that share its connection. */
 export const MAX_BATCH_BYTES = 128 * 1024
-/** Maximum size of one item: what a response can carry. */
+/** Maximum size of one item of a handover. It is what a response can carry. @limit */
 export const MAX_ITEM_BYTES = 20 * 1024 * 1024 - 128
 /** Maximum number of items in a batch, so that writing them does not hold up the event loop. */
 const MAX_BATCH_ITEMS = 1024

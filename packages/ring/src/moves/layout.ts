@@ -5,9 +5,9 @@
  */
 import { RingError } from '../errors.ts'
 
-/** Maximum number of instances in a layout. */
+/** Maximum number of instances in the layout of a ring with `handover`. @limit */
 export const MAX_SEATS = 1024
-/** Maximum number of tokens in a layout, which has to fit into one request. */
+/** Maximum number of tokens in a layout, which has to fit into one request. @limit */
 export const MAX_LAYOUT_TOKENS = 1024 * 1024
 /** Maximum number of earlier layouts that a layout records. A call that outlasts them sends its requests again. */
 export const MAX_PAST_LAYOUTS = 32

@@ -257,7 +257,7 @@ function existing(ring: PartitionRingDesc, id: number): PartitionDesc {
 
 /** Encoding of partition rings as snappy-compressed protobuf and as JSON. */
 
-/** Maximum number of partitions, and of owners, in a partition ring to decode. */
+/** Maximum number of partitions, and separately owners, in a partition ring to decode. @limit */
 export const MAX_PARTITIONS = 131_072
 
 const RingField = { partitions: 1, owners: 2 } as const

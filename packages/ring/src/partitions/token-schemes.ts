@@ -4,7 +4,7 @@ import type { PartitionDesc } from './partition-ring-desc.ts'
 
 const TokenScheme = { stored: 0, derived: 1 } as const
 
-/** Maximum number of partitions whose tokens a reader derives. The time and memory grow with the highest id. */
+/** Maximum number of partitions whose tokens a reader derives. The time and memory grow with the highest id. @limit */
 export const MAX_DERIVED_PARTITIONS = 4096
 
 /** Derived tokens by partition id. Views compare the arrays by identity to reuse their indexes. */

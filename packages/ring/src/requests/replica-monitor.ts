@@ -10,6 +10,7 @@ import { nodeSystem } from '../system.ts'
 /**
  * Size of the requests that one replica has yet to answer although their calls have settled. Further requests to it
  * fail with REPLICA_SLOW.
+ * @limit
  */
 export const MAX_REPLICA_BACKLOG_BYTES = 32 * 1024 * 1024
 /** What a request adds to its body in a backlog. */

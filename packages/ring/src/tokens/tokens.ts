@@ -78,6 +78,7 @@ export const SPREAD_TOKENS = 512
 /**
  * Maximum number of zones with spread-minimizing tokens. A zone's tokens are congruent modulo this number, so zones
  * never share a token.
+ * @limit
  */
 export const MAX_SPREAD_ZONES = 8
 /** Maximum number of instances per zone with spread-minimizing tokens. It equals the instance limit of a ring. */

@@ -5,7 +5,7 @@ import { isPortDenied, isPortInUse, TransportError } from '../errors.ts'
 import type { PortRange } from '../transport.ts'
 import type { BindOptions } from './bind-options.ts'
 
-/** Maximum number of ports in `bindPortRange`. A starting member contacts each of them. */
+/** Maximum number of ports in `bindPortRange`. A starting member contacts each of them. @limit */
 export const MAX_PORT_RANGE_SIZE = 256
 
 const isPort = (value: unknown): value is number =>

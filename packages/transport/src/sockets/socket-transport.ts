@@ -48,7 +48,7 @@ export const MAX_KEPT_CONNECTIONS = 16_384
 /** Grace period for inbound packets that are still being received when the transport closes. */
 const FINISH_MS = 500
 
-/** Maximum number of bind addresses of one transport. */
+/** Maximum number of bind addresses of one transport. @limit */
 const MAX_BIND_ADDRESSES = 64
 
 /** A bound socket. */

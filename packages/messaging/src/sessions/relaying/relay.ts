@@ -4,9 +4,9 @@ import { liveMember } from '../host.ts'
 import { IDLE_MS, STALL_MS } from '../liveness.ts'
 import type { Hop, Hops, RelayContext } from './hops.ts'
 
-/** Connections that a member relays for others, including those that it is still opening. */
+/** Connections that a member relays for others, including those that it is still opening. @limit */
 export const MAX_RELAYED_CONNECTIONS = 256
-/** Connections that a member relays at the request of any one member. */
+/** Connections that a member relays at the request of any one member. @limit */
 export const MAX_RELAYED_CONNECTIONS_PER_MEMBER = 64
 /**
  * Idle timeout of a relayed connection at the relay. It is long enough that healthy endpoints would have closed the
