@@ -1,16 +1,17 @@
-// Goal: docs/reference/differences.md lists each difference and each switch once, and the defaults, limits and tests
-// that it cites exist.
+// Goal: the two pages on the differences from memberlist list each difference once and name every switch, and the
+// defaults, limits and tests that they cite exist.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { faithful, improved, lan } from '@hearsay/membership'
 import { describe, expect, it } from 'vitest'
 
 const root = join(import.meta.dirname, '..', '..')
-const page = readFileSync(join(root, 'docs/reference/differences.md'), 'utf8')
+const reference = readFileSync(join(root, 'docs/reference/differences.md'), 'utf8')
+const page = readFileSync(join(root, 'docs/contributing/differences.md'), 'utf8')
 
 /** Cells of the rows of a table that begins with this heading. */
-function rows(heading: RegExp): string[][] {
-  const lines = page.slice(page.search(heading)).split('\n')
+function rows(text: string, heading: string): string[][] {
+  const lines = text.slice(text.indexOf(heading)).split('\n')
   const end = lines.findIndex((line) => !line.startsWith('|'))
   return lines.slice(2, end).map((line) =>
     line
@@ -19,43 +20,45 @@ function rows(heading: RegExp): string[][] {
       .map((cell) => cell.trim()),
   )
 }
-const differences = rows(/\| number +\|/)
-const switches = rows(/\| switch +\|/)
+const observable = rows(reference, '| number | memberlist |')
+const described = [...observable, ...rows(page, '| number | memberlist |')].sort(([a], [b]) => Number(a) - Number(b))
+const differences = rows(page, '| number | visible to |')
 const quoted = (text: string): string[] => [...text.matchAll(/`([^`]+)`/g)].map((match) => match[1]!)
 const testFiles = (row: readonly string[]): string[] =>
   quoted(row.at(-1)!)
     .filter((name) => name.endsWith('.test.ts'))
     .map((name) => (name.includes('/') ? name : `packages/membership/test/${name}`))
 
-describe('docs/reference/differences.md', () => {
+describe('the differences from memberlist', () => {
   it('numbers its rows consecutively, and has no empty cell', () => {
     expect(differences.length).toBeGreaterThan(50)
     expect(differences.map(([number]) => Number(number))).toEqual(differences.map((_, at) => at + 1))
     for (const row of differences) {
-      expect(row).toHaveLength(6)
+      expect(row).toHaveLength(4)
       for (const cell of row) expect(cell, row[0]).not.toBe('')
     }
   })
 
-  it('lists every switch, and gives its default in each difference that it controls', () => {
-    expect(switches.map(([name]) => quoted(name!)[0]).sort()).toEqual(Object.keys(improved).sort())
-    for (const [name, , numbers] of switches) {
-      const key = quoted(name!)[0] as keyof typeof improved
+  it('describes each difference once, and those that users can observe in the reference', () => {
+    expect(described.map(([number]) => number)).toEqual(differences.map(([number]) => number))
+    const visible = differences.filter(([, seen]) => !seen!.startsWith('neither'))
+    expect(observable.map(([number]) => number)).toEqual(visible.map(([number]) => number))
+  })
+
+  it('names every switch, and gives its default in each difference that it controls', () => {
+    for (const key of Object.keys(improved) as (keyof typeof improved)[]) {
       expect([improved[key], faithful[key]]).toEqual([true, false])
-      for (const [number] of numbers!.matchAll(/\d+/g)) {
-        const row = differences[Number(number) - 1]!
-        expect(row[4], `${number}`).toContain(`\`${key}\`, on`)
-      }
+      const controlled = described.filter((row) => quoted(row[3]!).includes(key)).map(([number]) => number)
+      expect(controlled, key).not.toEqual([])
+      expect(differences.filter((row) => row[2]!.includes(`\`${key}\`, on`)).map(([number]) => number)).toEqual(
+        controlled,
+      )
     }
-    // Conversely, a difference that names a switch must be listed under that switch in the first table.
-    for (const [div, , , , decided] of differences)
-      for (const key of Object.keys(improved).filter((each) => decided!.includes(`\`${each}\``)))
-        expect(switches.find(([name]) => name === `\`${key}\``)![2]!.match(/\d+/g), div).toContain(div)
   })
 
   it('states the actual defaults for the gossip user share and for rejoining', () => {
-    expect(differences[28]![4]).toContain(`${lan.gossip.userShare}`)
-    expect(differences[35]![4]).toContain(
+    expect(differences[28]![2]).toContain(`${lan.gossip.userShare}`)
+    expect(differences[35]![2]).toContain(
       `${lan.rejoin.intervalMs / 1000} s for ${lan.rejoin.forgetAfterMs / 3_600_000} h`,
     )
   })
@@ -93,9 +96,9 @@ describe('docs/reference/differences.md', () => {
   })
 
   it('states the interop coverage of each difference that is visible to a Go peer', () => {
-    const visible = differences.filter(([, , , seen]) => seen!.startsWith('a Go peer'))
+    const visible = differences.filter(([, seen]) => seen!.startsWith('a Go peer'))
     expect(visible).not.toEqual([])
-    for (const [div, , , , , shown] of visible)
+    for (const [div, , , shown] of visible)
       expect(shown, div).toMatch(/Go: (every suite|not shown|not automated|`tests\/programs\/interop\/test\/)/)
   })
 

@@ -20,7 +20,6 @@ const readmes = [
     readdirSync(join(root, parent)).map((name) => `${parent}/${name}/README.md`),
   ),
   ...readdirSync(join(root, 'docs')).flatMap((name) => (name.endsWith('.md') ? [`docs/${name}`] : [])),
-  'docs/reference/rings.md',
 ].filter((file) => existsSync(join(root, file)) && /^```ts$/m.test(readFileSync(join(root, file), 'utf8')))
 
 const programsOf = (file: string): readonly { code: string; number: number; name: string }[] =>

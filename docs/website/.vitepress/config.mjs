@@ -54,7 +54,6 @@ const reference = [
   page('Options', 'reference/options'),
   page('hearsayd settings', 'reference/configuration'),
   page('Errors and warnings', 'reference/errors'),
-  page('Callbacks', 'callbacks'),
   page('Message delivery', 'reference/delivery'),
   page('Store semantics', 'reference/store'),
   page('Membership semantics', 'reference/membership'),

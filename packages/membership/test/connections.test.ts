@@ -198,7 +198,7 @@ describe('dialMember', () => {
     expect(await waiting).toBe('CONNECT_FAILED')
   })
 
-  // See "Packets on a connection" in docs/reference/protocol.md.
+  // See "Packets on a connection" in docs/contributing/wire-formats.md.
   it.each([
     ['streamTimeoutMs', {}, brisk.streamTimeoutMs],
     ['10 s if each packet opens a connection', { carriedPackets: { sent() {}, received() {} } }, 10_000],

@@ -1,5 +1,5 @@
 // Goal: the snapshot features since 9c2d927 open without loss. Method: released nodes write them on a simulated disk.
-// Each test first finds its feature in the file, by the format that docs/reference/protocol.md specifies.
+// Each test first finds its feature in the file, by the format that docs/contributing/wire-formats.md specifies.
 import { crc32 } from 'node:zlib'
 import { KvStore } from '@hearsay/kv'
 import { growOnlySet } from '@hearsay/kv/test/grow-only-set.ts'

@@ -8,7 +8,10 @@ import type { Transport, TransportStream } from '@hearsay/transport'
 import { expect, it } from 'vitest'
 import { MixedCluster, type Version } from '../mixed-cluster.ts'
 
-/** docs/reference/protocol.md, "Closing": a node keeps this many connections, and closes later ones after a minute. */
+/**
+ * docs/contributing/wire-formats.md, "Closing": a node keeps this many connections, and closes later ones after a
+ * minute.
+ */
 const KEPT_CONNECTIONS = 64
 const IDLE_MS = 60_000
 /** A plain batch with only a `close` frame. */

@@ -8,7 +8,7 @@ import { Keyring } from '@hearsay/wire'
 import { expect, it } from 'vitest'
 import { Network, Process } from '../src/messaging/network.ts'
 
-/** docs/reference/protocol.md, "Closing". */
+/** docs/contributing/wire-formats.md, "Closing". */
 const IDLE_MS = 60_000
 const body = { format: 0, bytes: new Uint8Array(1) }
 

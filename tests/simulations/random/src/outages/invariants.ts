@@ -11,7 +11,9 @@ import { Replica, type Sent } from './replica.ts'
 const RECOVERY_MS = 600
 /** docs/reference/delivery.md, "Faults": the time after which a member without a connection counts as unreachable. */
 const RECONNECT_MS = 3000
-/** docs/reference/memberlist.md, "Failure detection": the timeout of a confirmed suspicion among up to ten members. */
+/**
+ * docs/contributing/memberlist.md, "Failure detection": the timeout of a confirmed suspicion among up to ten members.
+ */
 const MIN_SUSPICION_MS = 4000
 /** The timeout of a suspicion that no other member confirms. */
 const MAX_SUSPICION_MS = 6 * MIN_SUSPICION_MS

@@ -20,7 +20,10 @@ const REPLICATION_MS = 1000
 const READY_MS = 11_000
 /** Twice the usual time to detect a crash. Delays of up to this length end before and after the verdict. */
 const DETECTION_MS = 12_000
-/** docs/reference/protocol.md, "Presence": a silent member is checked after 15 s, by a timer that runs every second. */
+/**
+ * docs/contributing/wire-formats.md, "Presence": a silent member is checked after 15 s, by a timer that runs every
+ * second.
+ */
 const PRESENCE_CHECK_MS = 16_000
 const PUSH_PULL_MS = 30_000
 const RUN_LIMIT_MS = 3_600_000

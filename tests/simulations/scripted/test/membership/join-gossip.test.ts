@@ -15,7 +15,7 @@ it('a new member queues none of the fetched store for gossip', async () => {
   const { kv } = (await cluster.start('joiner', seed)).node
   await cluster.finish(kv.idle())
   expect(kv.keys().length).toBeGreaterThanOrEqual(KEYS)
-  // "Anti-entropy" in docs/reference/protocol.md: the state that a first join fetches is not gossiped.
+  // "Anti-entropy" in docs/contributing/wire-formats.md: the state that a first join fetches is not gossiped.
   expect(kv.metrics().messagesInBroadcastQueue.gossip).toBe(0)
 })
 
