@@ -23,6 +23,11 @@ const MAX_MOVE_MS = 1000
  * gossip.
  */
 const TIMEOUT_MS = 25_000
+/**
+ * Only ends a hang. A leave goes on while its handover makes progress, and the last burst takes seconds of CPU time in
+ * each member, so on a busy machine it outlasts `TIMEOUT_MS`.
+ */
+const EXIT_TIMEOUT_MS = 240_000
 /** Keys that are evenly spaced on the ring. */
 const KEYS = Array.from({ length: 256 }, (_, index) => index * 2 ** 24)
 
@@ -191,15 +196,13 @@ async function runCluster(home, nodeHome, DskitPeer) {
     c = await start('c', home, a.view.address, c.view.address.split(':')[1])
     await eventually(() => assertAgreement([node, a, b, c]))
 
-    b.child.kill('SIGTERM')
-    await eventually(() => assert.equal(b.child.exitCode, 0, b.stderr))
+    await assertStops(b, 'SIGTERM')
     await eventually(async () => {
       assert.deepEqual([node.view.statuses.b, a.view.statuses.b], ['left', 'left'])
       await assertAgreement([node, a, c])
     })
 
-    c.child.kill('SIGUSR2')
-    await eventually(() => assert.equal(c.child.exitCode, 0, c.stderr))
+    await assertStops(c, 'SIGUSR2')
     await eventually(() => assert.deepEqual([node.view.burstKeys, a.view.burstKeys], [BURST_WRITES, BURST_WRITES]))
     assert.deepEqual([node.view.messages, a.view.messages], [0, 1])
     assert.equal(members.map(({ stderr }) => stderr).join(''), '')
@@ -207,6 +210,16 @@ async function runCluster(home, nodeHome, DskitPeer) {
     for (const { child } of members) child.kill('SIGKILL')
     await dskit.kill()
   }
+}
+
+/** Sends a signal to a member, and asserts that its program then ends by itself, without an error. */
+async function assertStops(member, signal) {
+  const { name, child } = member
+  assert(child.kill(signal), `${name} had already ended\n${member.stderr}`)
+  const [code, endedBy] = await once(child, 'close', { signal: AbortSignal.timeout(EXIT_TIMEOUT_MS) }).catch(() =>
+    assert.fail(`${name} is still running after ${signal}\n${member.stderr}`),
+  )
+  assert.equal(code, 0, `${name} ended with ${code ?? endedBy}\n${member.stderr}`)
 }
 
 /** Repeats an assertion until it passes, or throws its last failure. */
