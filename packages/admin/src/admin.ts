@@ -52,7 +52,7 @@ export function createAdmin(
 ): Admin {
   assertValidOptions(options)
   const system = options.system ?? hostSystem
-  const credentials = options.apiToken === undefined ? undefined : new Credentials(options.apiToken, system)
+  const credentials = options.apiToken === undefined ? undefined : new Credentials(options.apiToken.trim(), system)
   let knownNode = typeof node === 'function' ? undefined : adminNodeOf(node, 'createAdmin')
   const currentNode = (): AdminNode | undefined => {
     const member = typeof node === 'function' ? node() : node
@@ -125,7 +125,7 @@ export class AdminOptionsError extends Error {
 const checks: Checks<AdminOptions> = {
   apiToken: must(
     'a non-empty string of visible ASCII characters',
-    (value) => typeof value === 'string' && /^[\x21-\x7e]+$/.test(value),
+    (value) => typeof value === 'string' && /^[\x21-\x7e]+$/.test(value.trim()),
   ),
   authorize: must('a function', (value) => typeof value === 'function'),
   allowedHosts: must(

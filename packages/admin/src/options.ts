@@ -7,7 +7,7 @@ import type { AdminSystem } from './system.ts'
 export interface AdminOptions {
   /**
    * The token that every route but `/live`, `/ready` and `/metrics` requires. Programs send it as a bearer token, and
-   * browsers sign in with it. Required, unless `authorize` is set.
+   * browsers sign in with it. White space around it is ignored. Required, unless `authorize` is set.
    */
   readonly apiToken?: string | undefined
   /**

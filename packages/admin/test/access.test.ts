@@ -88,6 +88,40 @@ describe('a sign-in link', () => {
   })
 })
 
+describe('signing in from a link to a page', () => {
+  const submit = (next: string, token = apiToken) =>
+    withoutToken().call('/', { method: 'POST', body: String(new URLSearchParams({ token, next })) })
+  const nextOf = async (form: Response) => /name="next" value="(.*)"/.exec(await form.text())?.[1]
+
+  it.each([
+    ['GET', '/rings/a%2Fb', 'rings/a%2Fb'],
+    ['GET', '/memberlist?viewKey=a%2Bb', 'memberlist?viewKey=a%2Bb'],
+    ['POST', '/memberlist?deleteMessages=true', 'memberlist'],
+  ])('after %s %s leads to %s, also after a wrong token', async (method, address, next) => {
+    expect(await nextOf(await withoutToken().call(address, { method, headers: { accept: 'text/html' } }))).toBe(next)
+    expect(await nextOf(await submit(next, 'wrong'))).toBe(next)
+    expect((await submit(next)).headers.get('location')).toBe(`./${next}`)
+  })
+
+  it.each([
+    'https://other.example/',
+    '//other.example',
+    '/\\other.example',
+    '\t//other.example',
+    'javascript:alert(1)',
+    '../../admin',
+    '%2e%2E/admin',
+    'a/..\\..\\admin',
+    'a\r\nset-cookie: b=c',
+    '"><b>é\0',
+  ])('does not leave the handler for %j', async (next) => {
+    const { status, headers } = await submit(next)
+    expect(status).toBe(303)
+    expect(new URL(headers.get('location')!, 'http://localhost/gossip/').href).toMatch(/^http:..localhost\/gossip\//)
+    expect(await (await submit(next, 'wrong')).text()).not.toContain('<b>')
+  })
+})
+
 describe('a session', () => {
   it.each(['/?token=', '/?token=wrong', '/?code=', `/?code=${apiToken}`, `/memberlist?token=${apiToken}`])(
     'does not begin with %s',

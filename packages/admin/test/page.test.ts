@@ -7,7 +7,7 @@ import { type NodeJson, type TimelineJson, timelineJson } from '../src/overview/
 import { member, setUp } from './fake-node.ts'
 
 describe('the live page', () => {
-  it('has no inline script or style, and loads nothing from other servers', async () => {
+  it('has no inline handler or style, and loads nothing from other servers', async () => {
     const { call, node } = setUp()
     node.memberList = [member('"><img src=x onerror=alert(1)>')]
     const response = await call('/')

@@ -1,7 +1,7 @@
 /** Access control: who may use a route, and how a browser signs in. */
 import type { MiddlewareHandler } from 'hono'
 import type { AdminOptions } from '../options.ts'
-import { signInPage } from '../page/sign-in-page.ts'
+import { destinationOf, signInPage } from '../page/sign-in-page.ts'
 import type { Credentials } from './credentials.ts'
 import { readForm } from './parameters.ts'
 import { ProblemError } from './requests.ts'
@@ -35,7 +35,7 @@ export function accessControl(
       return next()
     }
     if (!credentials) throw new ProblemError('access-denied', 'the application did not authorize this request')
-    if (request.headers.get('accept')?.includes('text/html')) return signInPage(request.url)
+    if (request.headers.get('accept')?.includes('text/html')) return signInPage(request.url, destinationOf(request))
     throw new ProblemError(
       'token-required',
       'send the token as "Authorization: Bearer TOKEN"',
@@ -57,13 +57,25 @@ async function signIn(request: Request, credentials: Credentials, isSignedIn: bo
   const given = isForm ? await readSignInForm(request) : new URL(request.url).searchParams
   const [token, code] = [given.get('token'), given.get('code')]
   if (token === null && code === null) return undefined
+  const next = given.get('next') ?? ''
   // The redirect takes the secret out of the address bar.
-  const headers = new Headers({ location: './' })
-  if (token === null ? credentials.redeem(code ?? '') : credentials.isToken(token.trim()))
+  const headers = new Headers({ location: belowMount(next) })
+  if (token === null ? credentials.redeem(code ?? '') : spellingsOf(token).some((each) => credentials.isToken(each)))
     headers.set('set-cookie', credentials.sessionCookie(request))
-  else if (!isSignedIn)
-    return signInPage(request.url, token === null ? 'This link was used already, or has expired.' : 'Invalid token.')
+  else if (!isSignedIn) {
+    const problem = token === null ? 'This link was used already, or has expired.' : 'Invalid token.'
+    return signInPage(request.url, next, problem)
+  }
   return new Response(null, { status: 303, headers })
+}
+
+/** A space is pasted white space, or the `+` of a base64 token that was put into a link without escaping. */
+const spellingsOf = (token: string): readonly string[] => [token.trim(), token.replaceAll(' ', '+').trim()]
+
+/** Turns any text into a relative URL that leaves neither the origin nor the path at which the handler is mounted. */
+function belowMount(path: string): string {
+  const { pathname, search } = new URL(`./${path}`, 'http://localhost/')
+  return `.${pathname}${search}`
 }
 
 /** A stranger who aborts the request must not cause an internal error, which would be logged. */

@@ -1,4 +1,5 @@
 /** HTML templates that escape every inserted string. */
+import { createHash } from 'node:crypto'
 
 /** A string of HTML that is inserted into templates without escaping. */
 export class Html {
@@ -40,19 +41,30 @@ interface PageParts {
 /** Returns the relative path from the page at `url` to the handler's mount point. */
 export const rootOf = (url: string): string => '../'.repeat(new URL(url).pathname.split('/').length - 2) || './'
 
+/**
+ * The script of the pages at the mount point. A framework may show the handler the path `/` for `/gossip`, where relative
+ * links lead to the application. Only the browser knows the real path.
+ */
+export const addFinalSlash = "location.pathname.endsWith('/')||location.replace(location.pathname+'/'+location.hash)"
+
+/** Returns the source expression with which a content security policy allows an inline script or style. */
+export const hashOf = (text: string): string => `'sha256-${createHash('sha256').update(text).digest('base64')}'`
+
 /** Renders a complete HTML page as a response. */
 export function page({ title, body, root = '', script, className = 'plain' }: PageParts): Response {
   const isPlain = script === undefined
-  const head = isPlain ? new Html('') : html`<script src="${root}${script}" type="module"></script>`
+  const head = isPlain
+    ? new Html('')
+    : html`<script>${new Html(addFinalSlash)}</script>\n<script src="${root}${script}" type="module"></script>`
   const text = html`<!doctype html>
 <html lang="en" class="${className}">
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>${title}</title>
+${head}
 <link rel="stylesheet" href="${root}assets/page.css">
 <link rel="icon" href="${root}assets/icon.svg" type="image/svg+xml">
-${head}
 </head>
 <body>
 ${isPlain ? html`<nav><a href="${root || './'}">hearsay</a></nav>\n` : ''}${body}
@@ -62,7 +74,7 @@ ${isPlain ? html`<nav><a href="${root || './'}">hearsay</a></nav>\n` : ''}${body
   return new Response(text, {
     headers: {
       'content-type': 'text/html; charset=utf-8',
-      'content-security-policy': "default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'",
+      'content-security-policy': `default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'; script-src 'self' ${hashOf(addFinalSlash)}`,
     },
   })
 }

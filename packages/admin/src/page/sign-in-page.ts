@@ -1,20 +1,17 @@
 /** The page for a browser that has not signed in. It loads no assets, because those need the token too. */
-import { createHash } from 'node:crypto'
-import { Html, html, rootOf } from './html.ts'
+import { addFinalSlash, Html, hashOf, html, rootOf } from './html.ts'
 
 const style =
-  ':root{color-scheme:light dark;font:1rem/1.5 system-ui,sans-serif}main{max-width:32rem;margin:15vh auto;padding:1rem}input,button{font:inherit;padding:.25rem .5rem}'
+  ':root{color-scheme:light dark;font:1rem/1.5 system-ui,sans-serif}main{max-width:32rem;margin:15vh auto;padding:1rem}form{display:flex;flex-wrap:wrap;align-items:end;gap:.75rem}label{display:grid;flex:1}input,button{box-sizing:border-box;min-height:44px;font:inherit;padding:.25rem .75rem}'
 
-/**
- * A framework may show the handler the path `/` for `/gossip`, where relative links lead to the application. Only the
- * browser knows the real path.
- */
-const addFinalSlash = "location.pathname.endsWith('/')||location.replace(location.pathname+'/')"
+/** Returns the page to open after signing in, relative to the mount point. The query of a write is not repeated. */
+export function destinationOf({ url, method }: Request): string {
+  const { pathname, search } = new URL(url)
+  return pathname.slice(1) + (method === 'GET' ? search : '')
+}
 
-const hashOf = (text: string): string => `'sha256-${createHash('sha256').update(text).digest('base64')}'`
-
-/** Renders the sign-in form, with status 401, in place of the page at `url`. */
-export function signInPage(url: string, problem?: string): Response {
+/** Renders the sign-in form, with status 401, in place of the page at `url`. It leads to `next`. */
+export function signInPage(url: string, next: string, problem?: string): Response {
   const isRoot = new URL(url).pathname === '/'
   // Without an action, a form posts to its own page, even if that lacks the final slash and scripts are disabled.
   const action = isRoot ? '' : html` action="${rootOf(url)}"`
@@ -32,6 +29,7 @@ ${isRoot ? html`<script>${new Html(addFinalSlash)}</script>` : ''}
 <h1>Sign in to hearsay</h1>
 ${problem === undefined ? '' : html`<p role="alert"><strong>${problem}</strong></p>`}
 <form method="post"${action}>
+<input type="hidden" name="next" value="${next}">
 <label>API token <input type="password" name="token" required autofocus></label>
 <button>Sign in</button>
 </form>
