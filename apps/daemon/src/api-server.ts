@@ -1,9 +1,19 @@
 /** The daemon's HTTP server, with its token. */
 import { isIP } from 'node:net'
-import { resolve } from 'node:path'
+import { basename, dirname, resolve } from 'node:path'
 import { type AdminNode, type AdminOptions, createAdmin } from '@hearsay/admin'
-import { generateToken, removeToken, saveToken, serveHttp, TOKEN_ID_HEADER, tokenId } from '@hearsay/admin/internal'
+import {
+  generateToken,
+  readPrivate,
+  removeToken,
+  saveToken,
+  serveHttp,
+  TOKEN_ID_HEADER,
+  tokenHost,
+  tokenId,
+} from '@hearsay/admin/internal'
 import type { Config } from '@hearsay/config'
+import { readToken } from '@hearsay/config/internal'
 import type { Logger } from '@hearsay/node'
 import { listenError } from './errors.ts'
 import type { DaemonIo } from './io.ts'
@@ -17,6 +27,8 @@ export interface ApiServer {
    * Returns the address of the live page. With a generated token, it signs one browser in, unless others may read it.
    */
   page(reader: DaemonIo['stdoutReader']): string
+  /** Reads the token file again. If it has no valid token, keeps the current one and logs the reason. */
+  reloadToken(): void
   /** Ends the event streams and makes `/ready` return 503. */
   drain(): void
   close(): Promise<void>
@@ -31,8 +43,9 @@ export async function serveApi(
 ): Promise<ApiServer> {
   const { 'server.http-listen-address': host, 'server.http-listen-port': port } = values
   const { 'server.metrics-of': metricsOf, 'server.allowed-hosts': names } = values
-  const isGenerated = configured === undefined
-  const apiToken = configured ?? generateToken()
+  let isGenerated = configured === undefined
+  let apiToken = configured ?? generateToken()
+  const savedOn = tokenHost()
   const admin = createAdmin(node, {
     ...hooks,
     metricsOf: metricsOf === 'none' ? undefined : metricsOf,
@@ -46,7 +59,7 @@ export async function serveApi(
   const fetch = async (request: Request): Promise<Response> => {
     const response = await admin.fetch(request)
     // A configured token may be weak, and its digest would let a stranger test guesses offline.
-    if (isGenerated && response.status === 401) response.headers.set(TOKEN_ID_HEADER, tokenId(apiToken))
+    if (isGenerated && response.status === 401) response.headers.set(TOKEN_ID_HEADER, tokenId(apiToken, savedOn))
     return response
   }
   const http = await serveHttp(host, port, { fetch }).catch((error: NodeJS.ErrnoException) => {
@@ -60,14 +73,30 @@ export async function serveApi(
     })
   // Browsers refuse to open a wildcard address.
   const page = `${http.url.replace(/\/\/(0\.0\.0\.0|\[::\]):/, '//127.0.0.1:')}/`
+  const tokenFile = isGenerated ? savedFile : resolve(values['server.api-token-file'])
   return {
     url: http.url,
-    tokenFile: isGenerated ? savedFile : resolve(values['server.api-token-file']),
+    tokenFile,
     page(reader = 'parent') {
       // A container's output is a pipe too, and there the API listens beyond loopback.
       const isPrivate = reader === 'terminal' || (reader === 'parent' && /^http:\/\/(127\.|\[::1\])/.test(http.url))
       // Whoever configures a token has it, and needs no secret in the log.
       return isGenerated && isPrivate ? admin.signInLink(page) : page
+    },
+    reloadToken() {
+      if (tokenFile === undefined) return
+      const { value, problem } = rereadToken(tokenFile, tokenFile === savedFile)
+      if (value === undefined)
+        return log.error('could not reload the API token; keeping the current one', {
+          file: tokenFile,
+          problem,
+          code: 'HEARSAY_API_TOKEN_INVALID',
+        })
+      if (value === apiToken) return
+      admin.setApiToken(value)
+      apiToken = value
+      isGenerated = false
+      log.info('the API token changed', { file: tokenFile })
     },
     drain: () => admin.close(),
     close() {
@@ -75,4 +104,14 @@ export async function serveApi(
       return http.close()
     },
   }
+}
+
+/** Returns the token in a file, or the reason why there is none. */
+function rereadToken(file: string, mustBePrivate: boolean): { readonly value?: string; readonly problem?: string } {
+  const { value, problems } = readToken(file)
+  if (value === undefined) return { problem: problems.map(({ message }) => message).join('; ') }
+  // The directory of a generated token may be in /tmp, where another user can recreate it after a cleanup.
+  if (mustBePrivate && readPrivate(dirname(file), basename(file)) === undefined)
+    return { problem: `${file} and its directory must be accessible only to the daemon's user` }
+  return { value }
 }

@@ -49,7 +49,7 @@ export interface Daemon {
   readonly node: HearsayNode
   /** Rejects with a `StartError` if joining fails fatally. Otherwise it never settles. */
   readonly failed: Promise<never>
-  /** Reloads the encryption key file. Problems are logged. */
+  /** Reloads the files of the encryption keys and of the API token. Problems are logged. */
   reload(): void
   /** Flushes pending changes, leaves the cluster and closes the servers. Idempotent. Rejects if writes are lost. */
   stop(): Promise<void>
@@ -113,7 +113,10 @@ export async function runDaemon(requested: Config, io: DaemonIo, signal?: AbortS
     ready,
     node,
     failed: instance ? droppable(Promise.race([failed, instance.failed])) : failed,
-    reload: () => keySource.reload(),
+    reload() {
+      keySource.reload()
+      http.reloadToken()
+    },
     stop() {
       if (!stopping) {
         keySource.stop()

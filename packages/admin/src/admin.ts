@@ -35,6 +35,11 @@ export interface Admin {
    * of the live page. A new link replaces the previous one. Without `apiToken`, the link is just the address.
    */
   signInLink(url: string): string
+  /**
+   * Replaces `apiToken`. A different token ends all sessions, sign-in links and event streams. Throws
+   * `AdminOptionsError` for an invalid token, and then keeps the current one.
+   */
+  setApiToken(apiToken: string): void
   /** Call before the node leaves. Ends all event streams and makes `/ready` return 503. */
   close(): void
 }
@@ -52,7 +57,7 @@ export function createAdmin(
 ): Admin {
   assertValidOptions(options)
   const system = options.system ?? hostSystem
-  const credentials = options.apiToken === undefined ? undefined : new Credentials(options.apiToken.trim(), system)
+  let credentials = options.apiToken === undefined ? undefined : new Credentials(options.apiToken.trim(), system)
   let knownNode = typeof node === 'function' ? undefined : adminNodeOf(node, 'createAdmin')
   const currentNode = (): AdminNode | undefined => {
     const member = typeof node === 'function' ? node() : node
@@ -68,7 +73,7 @@ export function createAdmin(
   let closed = false
   const ownLogger = loggerOf<'error'>(options.logger)
   const app = router({
-    access: accessControl(credentials, options),
+    access: accessControl(() => credentials, options),
     node: currentNode,
     options: { ...options },
     // The node may not exist yet, and the error to log may come from the function that returns it.
@@ -93,6 +98,12 @@ export function createAdmin(
       if (!link.pathname.endsWith('/')) link.pathname += '/'
       if (credentials) link.searchParams.set('code', credentials.newCode())
       return link.href
+    },
+    setApiToken(apiToken) {
+      assertValidOptions({ apiToken })
+      if (credentials?.isToken(apiToken.trim())) return
+      credentials = new Credentials(apiToken.trim(), system)
+      streams.endAll()
     },
     close() {
       closed = true

@@ -2,4 +2,4 @@
 
 export { describeMoves } from './move-text.ts'
 export { reasons } from './text.ts'
-export { savedTokens, TOKEN_ID_HEADER, tokenId } from './token/generated-token.ts'
+export { savedTokens, TOKEN_ID_HEADER } from './token/generated-token.ts'

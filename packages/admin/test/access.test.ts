@@ -192,3 +192,20 @@ describe('allowedHosts', () => {
       expect([await statusOf('/api/v1/members', host), await statusOf('/live', host)]).toEqual([421, 200]),
   )
 })
+
+describe('the token of an application', () => {
+  it.each(['\n', '\r\n'])('may end with %j, as a variable that is set from a file does', async (end) => {
+    const admin = createAdmin(new FakeNode(), { apiToken: apiToken + end })
+    expect((await caller(admin)('/api/v1/members')).status).toBe(200)
+  })
+
+  it('is replaced only by a valid one, which ends a sign-in link', async () => {
+    const admin = createAdmin(new FakeNode(), { apiToken })
+    const link = admin.signInLink('http://localhost')
+    for (const invalid of ['', undefined]) expect(() => admin.setApiToken(invalid as string)).toThrow(/^apiToken: /)
+    expect((await caller(admin)('/api/v1/members')).status).toBe(200)
+    admin.setApiToken('other')
+    expect((await caller(admin)('/api/v1/members')).status).toBe(401)
+    expect((await admin.fetch(new Request(link))).status).toBe(401)
+  })
+})

@@ -26,7 +26,7 @@ it.each([
   [url, `${url}/other`, []],
 ])('the token of %s, when %s is requested, may go to %j', (bound, requested, origins) => {
   saveToken(bound, 'one', [folder])
-  expect(savedTokens(requested, [folder])).toEqual(origins.map((origin) => ({ origin, token: 'one' })))
+  expect(savedTokens(requested, [folder])).toMatchObject(origins.map((origin) => ({ origin, token: 'one' })))
 })
 
 it('a restart replaces the file that a crash left', () => {

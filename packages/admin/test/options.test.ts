@@ -25,7 +25,7 @@ it('createAdmin accepts an option that is undefined', () => {
   expect(() => createAdmin(() => undefined, { apiToken: 't', authorize: undefined })).not.toThrow()
 })
 
-it.each([undefined, {}, { apiToken: undefined }, { apiToken: '' }, { apiToken: ' ' }, { apiToken: 's3cret\n' }])(
+it.each([undefined, {}, { apiToken: undefined }, { apiToken: '' }, { apiToken: ' ' }, { apiToken: 's3cret\nmore' }])(
   'createAdmin refuses %j, which has no usable token',
   (options) => {
     expect(() => createAdmin(() => undefined, options as never)).toThrow(

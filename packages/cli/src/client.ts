@@ -1,6 +1,6 @@
 /** The client of a daemon's HTTP API. */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
-import { savedTokens, TOKEN_ID_HEADER, tokenId } from '@hearsay/admin/internal/client'
+import { savedTokens, TOKEN_ID_HEADER } from '@hearsay/admin/internal/client'
 import { CommandError, exitCodes } from './errors.ts'
 import { printable } from './output.ts'
 import { type ServerEvent, serverEvents } from './server-events.ts'
@@ -134,11 +134,11 @@ export class Client {
 
   /** A saved token is used only if the server identifies it as its own: another program may have taken the port. */
   async #findTarget(signal: AbortSignal): Promise<Target> {
-    for (const { origin, token } of this.#token === undefined ? savedTokens(this.#base) : []) {
+    for (const { origin, token, id } of this.#token === undefined ? savedTokens(this.#base) : []) {
       const response = await sendRequest(new URL(origin), { method: 'HEAD', signal }).catch((error: unknown) => {
         if (signal.aborted) throw this.#unreachable(error, 'GET', signal)
       })
-      if (response?.resume().headers[TOKEN_ID_HEADER] === tokenId(token)) return { base: origin, token }
+      if (response?.resume().headers[TOKEN_ID_HEADER] === id) return { base: origin, token }
     }
     return { base: this.#base, token: this.#token }
   }

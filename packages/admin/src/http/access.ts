@@ -14,15 +14,16 @@ const openPaths: ReadonlySet<string> = new Set(['/live', '/ready', '/metrics'])
 
 /**
  * Creates the middleware that precedes every route. It compares the path that the router matches, so that no other
- * spelling of a path reaches a route unchecked. `credentials` is `undefined` if there is no token.
+ * spelling of a path reaches a route unchecked. `currentCredentials` returns `undefined` if there is no token.
  */
 export function accessControl(
-  credentials: Credentials | undefined,
+  currentCredentials: () => Credentials | undefined,
   { authorize, allowedHosts = [] }: Pick<AdminOptions, 'authorize' | 'allowedHosts'>,
 ): MiddlewareHandler {
   return async ({ req: { raw: request, path } }, next) => {
     if (openPaths.has(path)) return next()
     assertAllowedHost(request, allowedHosts)
+    const credentials = currentCredentials()
     // A page of another site cannot set this header, so its origin needs no check.
     if (credentials?.isToken(bearerToken(request))) return next()
     const session = credentials?.sessionOf(request)

@@ -62,6 +62,11 @@ export class EventStreams {
   /** Ends every stream and refuses new ones. */
   close(): void {
     this.#closed = true
+    this.endAll()
+  }
+
+  /** Ends the open streams. Their clients may reconnect. */
+  endAll(): void {
     for (const stop of [...this.#open]) stop.abort()
   }
 

@@ -33,7 +33,8 @@ export function protectedHandler(
   resources: Readonly<Record<string, Handlers>>,
 ): { readonly fetch: (request: Request) => Promise<Response> } {
   const app = new Hono({ strict: true })
-  app.use(accessControl(new Credentials(apiToken, hostSystem), {}))
+  const credentials = new Credentials(apiToken, hostSystem)
+  app.use(accessControl(() => credentials, {}))
   for (const [path, handlers] of Object.entries(resources)) route(app, path, handlers)
   app.onError((error) => (error instanceof ProblemError ? problemResponse(error) : internalError()))
   return { fetch: (request) => answer(app, request) }

@@ -1,5 +1,5 @@
 /** Host access for generated tokens: private directories and files, and this machine's addresses. */
-import { lstatSync, mkdirSync, rmSync, type Stats, writeFileSync } from 'node:fs'
+import { lstatSync, mkdirSync, readdirSync, rmSync, type Stats, writeFileSync } from 'node:fs'
 import { homedir, hostname, networkInterfaces, tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { readAtMost } from '@hearsay/runtime/internal/files'
@@ -45,6 +45,8 @@ export function readPrivate(directory: string, name: string): string | undefined
     return String(readAtMost(file, MAX_GENERATED_TOKEN_BYTES))
   })
 }
+
+export const fileNamesIn = (directory: string): readonly string[] => attempt(() => readdirSync(directory)) ?? []
 
 /** Removes a saved token. Call it before the port is released, because the next daemon uses the same file. */
 export function removeToken(file: string): void {
