@@ -25,7 +25,8 @@ groups:
             when. Scaling down within an hour of a failure also triggers this alert. It resolves after an hour.
 
       - alert: GossipMemberOverloaded
-        expr: memberlist_client_cluster_node_health_score > 2
+        # The score does not fall while there is no other member to probe.
+        expr: memberlist_client_cluster_node_health_score > 2 and on (job, instance) memberlist_client_cluster_members_count > 1
         for: 10m
         labels: { severity: warning }
         annotations:

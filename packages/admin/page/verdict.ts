@@ -17,6 +17,9 @@ const MISSED_MS = 3_600_000
 /** How long a name conflict is reported. Its event recurs whenever the rejected process tries to join. */
 const CONFLICT_MS = 60_000
 
+/** How long after a change of the members the health score may still be due to that change. */
+const SETTLING_MS = 60_000
+
 const UNKNOWN_CAUSE = 'From here, a crash and a network partition look the same.'
 
 /** Returns the status of a page whose member has sent nothing since `receivedAtMs`. */
@@ -42,9 +45,11 @@ export function verdict(
   if (!node.joined) return notJoined(node, alive.length)
   const skews = node.problems?.filter(({ code }) => code === 'HEARSAY_CLOCK_SKEW') ?? []
   const links = node.problems?.filter(({ code }) => code === 'HEARSAY_LINK_BROKEN') ?? []
+  // It follows from the loss of other members, which the status names instead.
+  const isolation = node.problems?.find(({ code }) => code === 'HEARSAY_MEMBER_ISOLATED')
   // Clock skew and broken links are only warnings, so that they cannot hide a failure: the skew may be remote, and
   // links are relayed.
-  const problem = node.problems?.find((each) => !skews.includes(each) && !links.includes(each))
+  const problem = node.problems?.find((each) => each !== isolation && !skews.includes(each) && !links.includes(each))
   const disputes = conflicts(members, events, nowMs)
   const warnings = [
     ...disputes.slice(0, 3).map(describeConflict),
@@ -72,7 +77,7 @@ export function verdict(
       detail: `${dead.length > 1 ? `${names(dead, 6)}. ` : reasonFor(events, 'fail', dead[0]!)}${UNKNOWN_CAUSE} ${alsoMissing}${others(alive.length)}${otherFaults}`,
     }
   if (finding?.severity === 'error')
-    return { tone: 'bad', headline: finding.summary, detail: [advice(node), ...warnings].join(' ') }
+    return { tone: 'bad', headline: finding.summary, detail: [alsoMissing + advice(node), ...warnings].join(' ') }
   if (disputes.length > 0)
     return {
       tone: 'warn',
@@ -95,25 +100,35 @@ export function verdict(
       headline: suspect.length === 1 ? `${suspect[0]} is suspected` : `${count(suspect.length)} members are suspected`,
       detail: `${suspect.length > 1 ? `${names(suspect, 6)}. ` : reasonFor(events, 'suspect', suspect[0]!)}A live member can still refute the suspicion.${otherFaults}`,
     }
-  if (node.healthScore > 0)
+  // Probes of a lost member raise the score too, and only successful probes of other members lower it again.
+  const isDegraded = node.healthScore > 0 && alive.length > 1
+  if (isDegraded && !events.some(({ type, at }) => type !== 'update' && Date.parse(at) >= nowMs - SETTLING_MS))
     return {
       tone: 'warn',
       headline: 'This node is falling behind',
-      detail: `Its own probes are late or lost (health score ${node.healthScore}); the other members appear healthy.${otherFaults}`,
+      detail: `Its own probes are late or lost (health score ${node.healthScore}). ${alsoMissing}The listed members appear healthy.${otherFaults}`,
     }
-  if (finding?.severity === 'warning') return { tone: 'warn', headline: finding.summary, detail: advice(node) }
+  if (finding?.severity === 'warning')
+    return { tone: 'warn', headline: finding.summary, detail: alsoMissing + advice(node) }
   if (missing.length > 0)
     return {
       tone: 'warn',
       headline: missing.length === 1 ? `${missing[0]} is missing` : `${count(missing.length)} members are missing`,
       detail: `${missing.length === 1 ? 'It' : names(missing, 6)} stopped answering within the last hour and did not rejoin. ${UNKNOWN_CAUSE} ${others(alive.length)}`,
     }
+  if (isolation) return { tone: 'warn', headline: 'No other member is reachable', detail: sentence(isolation.message) }
+  if (isDegraded)
+    return {
+      tone: 'warn',
+      headline: 'Probes have failed recently',
+      detail: `The health score is ${node.healthScore}. It also rises when another member stops answering, and then falls within seconds.`,
+    }
   const note = finding && `${finding.summary}. ${finding.remedy}`
   if (alive.length < 2)
     return {
       tone: 'calm',
       headline: 'Healthy, with no peers',
-      detail: note ?? 'There is no other member in this cluster yet.',
+      detail: note ?? 'There is no other member in this cluster.',
     }
   return {
     tone: 'good',
@@ -163,7 +178,8 @@ function advice({ findings = [] }: NodeJson): string {
 
 const sentence = (text: string): string => `${text[0]!.toUpperCase()}${text.slice(1)}.`
 
-const others = (alive: number): string => `The other ${alive === 1 ? 'one is' : `${count(alive)} are`} healthy.`
+const others = (alive: number): string =>
+  alive === 1 ? 'Only this node is left.' : `The other ${count(alive)} are healthy.`
 
 function notJoined({ seeds }: NodeJson, alive: number): Verdict {
   const failed = seeds.find(({ outcome }) => outcome === 'failed')

@@ -114,6 +114,35 @@ describe('the cluster status', () => {
     expect(detail).toMatch(/^n8 and n9 stopped answering .* a crash and a network partition look the same/)
   })
 
+  const isolated = { problems: [{ code: 'HEARSAY_MEMBER_ISOLATED', message: 'check the network' }] }
+  const lost = happened([2, 'fail', 'n9'], [2.5, 'reap', 'n9'])
+  it.each([
+    ['n9 is missing', 8, members('alive'), lost, {}],
+    ['n9 is missing', 8, members('alive'), lost, isolated],
+    ['n9 is missing', 2.6, members('alive', 'alive'), lost, {}],
+    ['This node is falling behind', 8, members('alive', 'alive'), lost, {}],
+    ['Healthy, with no peers', 70, members('alive'), lost, {}],
+    ['No other member is reachable', 70, members('alive'), lost, isolated],
+    ['Healthy, with no peers', 8, members('alive'), happened([2, 'suspect', 'n9'], [2, 'leave', 'n9']), {}],
+    ['Probes have failed recently', 8, members('alive', 'alive'), happened([2, 'fail', 'n1'], [7.9, 'join', 'n1']), {}],
+    [
+      'Probes have failed recently',
+      2,
+      members('alive', 'alive'),
+      happened([2, 'suspect', 'n1'], [2, 'alive', 'n1']),
+      {},
+    ],
+  ])('with a raised health score has the headline: %s (case %#)', (headline, minutes, seen, events, facts) => {
+    expect(verdict({ ...node, healthScore: 3, ...facts } as NodeJson, seen, events, minutes * 60_000).headline).toBe(
+      headline,
+    )
+  })
+
+  it.each(['error', 'warning'])('names a missing member beside a ring %s', (severity) => {
+    const findings = [{ severity, summary: 'The ring is too small', remedy: 'Add an instance.' }]
+    expect(verdict({ ...node, findings } as unknown as NodeJson, members('alive'), lost, 0).detail).toContain('n9')
+  })
+
   it('keeps counting the far side of a partition while its members are reaped', () => {
     const events = happened([2, 'fail', 'n3'], [2, 'fail', 'n4'], [2, 'fail', 'n5'])
     for (const listed of [6, 5, 4, 3]) {

@@ -121,7 +121,7 @@ export async function memberlistPage(node: AdminNode, wallNowMs: number, after: 
 <h1>Memberlist status</h1>
 <p>Current time: ${new Date(wallNowMs).toISOString()}</p>
 <ul>
-<li>Health score: ${membership.healthScore} (lower is better, 0 is healthy)</li>
+<li>Health score: ${membership.healthScore} (${membership.members > 1 ? 'lower is better, 0 is healthy' : 'not updated without other members'})</li>
 <li>Members: ${membership.members}</li>
 </ul>
 ${table(

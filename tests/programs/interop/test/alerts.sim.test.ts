@@ -64,6 +64,11 @@ it('GossipMembersDead and RingInstancesSilent fire when a ring member crashes', 
     cluster.kill(d!)
   }))
 
+it('GossipMemberOverloaded does not blame the only survivor', () =>
+  alertsAfter(['GossipMembersDead'], ([, ...others]) => {
+    for (const node of others) cluster.kill(node)
+  }))
+
 /** Joins a ring with handover, in which every instance has one item. */
 const joinStore = (node: HearsayNode): Promise<void> =>
   node
