@@ -24,9 +24,11 @@ export async function accessibilityProblems(page: Page, shown: readonly View[] =
     await page.setViewportSize(viewport)
     if (await page.evaluate(() => document.documentElement.scrollWidth !== innerWidth)) report('scrolls sideways')
     const clipped = await page
-      .locator('.application .scroll')
+      .locator('.application .scroll, .framed:has(.with-actions)')
       .evaluateAll((all) => all.filter((each) => each.scrollWidth > each.clientWidth).map((each) => each.ariaLabel))
     for (const label of clipped) report(`${label} is clipped`)
+    if (viewport.width <= views.phone.viewport.width)
+      for (const target of await smallTargets(page)) report(`${target} is too small to tap`)
     const { violations } = await page.evaluate(() =>
       (globalThis as unknown as { axe: typeof axe }).axe.run({
         resultTypes: ['violations'],
@@ -38,3 +40,12 @@ export async function accessibilityProblems(page: Page, shown: readonly View[] =
   }
   return problems
 }
+
+/** Returns the visible links and controls that are smaller than a fingertip. A label stands for its control. */
+const smallTargets = (page: Page): Promise<string[]> =>
+  page.locator(':is(a, button, select, input):visible').evaluateAll((all) =>
+    all.flatMap((each) => {
+      const { width, height } = (each.closest('label') ?? each).getBoundingClientRect()
+      return Math.min(width, height) < 43.5 ? each.outerHTML : []
+    }),
+  )

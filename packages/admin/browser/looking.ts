@@ -35,12 +35,17 @@ export interface Looking {
 }
 
 /** Serves the node's page, and opens it. */
-export async function look(browser: Browser, node: AdminNode, system?: AdminSystem): Promise<Looking> {
+export async function look(
+  browser: Browser,
+  node: AdminNode,
+  system?: AdminSystem,
+  view: keyof typeof views = 'light',
+): Promise<Looking> {
   const admin = createAdmin(node, { apiToken: 's3cret', config: () => ({}), system })
   const server = createServer(requestListener(admin)).listen(0, '127.0.0.1')
   await new Promise((resolve) => server.once('listening', resolve))
   const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-  const context = await browser.newContext(views.light)
+  const context = await browser.newContext(views[view])
   const page = await context.newPage()
   const faults: string[] = []
   page.on('pageerror', (error) => faults.push(error.message))

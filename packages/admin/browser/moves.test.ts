@@ -1,5 +1,6 @@
 // Opens the page of a ring with handover in Chromium, on a member that only reads the ring.
 import { memoryNetwork } from '@hearsay/node'
+import { ringDesc } from '@hearsay/ring'
 import { HandoverRing } from '@hearsay/test-kit/processes/handover-ring.ts'
 import { expect, it, onTestFinished } from 'vitest'
 import { accessibilityProblems } from './accessible.ts'
@@ -59,4 +60,18 @@ it('Forget offers to accept the loss of data only after the move was blocked', a
   await page.getByRole('button', { name: 'Forget <i>b' }).click()
   await page.getByRole('heading', { name: 'Ring store' }).waitFor()
   expect(ids()).toEqual(['a', 'c'])
+})
+
+it('an instance that has keys but no entry can be forgotten', async () => {
+  const { ring, reader, page, soonShown } = await stage()
+  await ring.join('d')
+  await ring.crash('d')
+  await reader.kv.cas('store', ringDesc, (desc) => desc?.with([['d', undefined]]))
+  await soonShown().toContain('Stopped or without their data: d.')
+  await page
+    .getByRole('row', { name: /^d NO ENTRY/ })
+    .getByRole('button', { name: 'Forget' })
+    .click()
+  await soonShown().toEqual(['No move is in progress.'])
+  expect(await page.getByRole('button', { name: 'Forget' }).count()).toBe(3)
 })

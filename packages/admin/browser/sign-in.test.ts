@@ -1,15 +1,16 @@
-// Tests signing in with Chromium: links, the form, two handlers on one host, and a proxy that replaces `Host`.
+// Tests signing in with Chromium: links, the form, two handlers on one host, a proxy, and a new token.
 import { once } from 'node:events'
 import { createServer, type RequestListener, request } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { createNode, memoryNetwork } from '@hearsay/node'
 import { getRequestListener } from '@hono/node-server'
 import { Hono } from 'hono'
-import type { Browser, Page } from 'playwright-core'
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
+import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { createAdmin } from '../src/admin.ts'
 import { requestListener } from '../src/node.ts'
-import { openBrowser } from './looking.ts'
+import { accessibilityProblems } from './accessible.ts'
+import { openBrowser, views } from './looking.ts'
 
 let browser: Browser
 beforeAll(async () => {
@@ -81,29 +82,78 @@ it('the form signs a browser in behind a proxy with a prefix', async () => {
     await page.getByRole('button', { name: 'Sign in' }).click()
     if (token === 'wrong') await page.getByRole('alert').waitFor()
   }
-  await isLive(page)
+  await page.getByRole('heading', { name: 'Ring workers' }).waitFor()
   expect(await page.context().cookies()).toMatchObject([{ path: '/gossip', httpOnly: true }])
-  await page.locator('#ring-link').click()
   expect(await forget(page)).toBe(302)
 })
 
-it.each([true, false])(
-  'the form of a Hono mount keeps the token from the application (scripts: %s)',
-  async (scripts) => {
-    const { admin } = await serve('s3cret')
-    const posted: string[] = []
-    const app = new Hono().mount('/gossip', admin.fetch).all('*', async (context) => {
-      if (context.req.method === 'POST') posted.push(await context.req.text())
-      return context.text('the application')
-    })
-    const url = await listen(getRequestListener(app.fetch))
-    const page = await browser.newPage({ javaScriptEnabled: scripts })
-    await page.goto(`${url}/gossip`, { waitUntil: 'commit' })
-    if (scripts) await page.waitForURL(`${url}/gossip/`)
-    await page.getByLabel('API token').fill('s3cret')
-    const response = page.waitForResponse((each) => each.request().method() === 'POST')
-    await page.getByRole('button', { name: 'Sign in' }).click()
-    expect([(await response).status(), posted]).toEqual([303, []])
-    if (scripts) await isLive(page)
-  },
-)
+async function signIn(page: Page, token: string): Promise<number> {
+  await page.getByLabel('API token').fill(token)
+  const response = page.waitForResponse((each) => each.request().method() === 'POST')
+  await page.getByRole('button', { name: 'Sign in' }).click()
+  return (await response).status()
+}
+
+/** Mounts a handler at `/gossip` in Hono. `posted` has the bodies that reached the application. */
+async function mountInHono(apiToken: string) {
+  const { admin } = await serve(apiToken)
+  const posted: string[] = []
+  const app = new Hono().mount('/gossip', admin.fetch).all('*', async (context) => {
+    if (context.req.method === 'POST') posted.push(await context.req.text())
+    return context.text('the application')
+  })
+  return { posted, url: await listen(getRequestListener(app.fetch, { overrideGlobalObjects: false })) }
+}
+
+async function open(options: BrowserContextOptions): Promise<Page> {
+  const page = await browser.newPage(options)
+  onTestFinished(() => page.close())
+  return page
+}
+
+describe.each(['light', 'phone'] as const)('in the view %s', (view) => {
+  it('signing in from a link to a page leads to that page', async () => {
+    const { url } = await mountInHono('s3cret')
+    const page = await open(views[view])
+    for (const [path, heading] of [
+      ['rings/workers', 'Ring workers'],
+      ['memberlist?after=a%2Bb&x=1', 'Memberlist status'],
+    ]) {
+      await page.context().clearCookies()
+      await page.goto(`${url}/gossip/${path}`)
+      expect(await signIn(page, 's3cret')).toBe(303)
+      await page.getByRole('heading', { name: heading }).waitFor()
+      expect(page.url()).toBe(`${url}/gossip/${path}`)
+    }
+  })
+
+  it.each([true, false])(
+    'the form of a Hono mount keeps the token from the application (scripts: %s)',
+    async (scripts) => {
+      const { url, posted } = await mountInHono('s3cret')
+      const page = await open({ ...views[view], javaScriptEnabled: scripts })
+      await page.goto(`${url}/gossip`, { waitUntil: 'commit' })
+      if (scripts) await page.waitForURL(`${url}/gossip/`)
+      expect([await signIn(page, 's3cret'), posted]).toEqual([303, []])
+      if (!scripts) return
+      await isLive(page)
+      await page.goto(`${url}/gossip`, { waitUntil: 'commit' })
+      await page.waitForURL(`${url}/gossip/`)
+      await isLive(page)
+    },
+  )
+})
+
+it('a link with a base64 token signs in, and a new token brings back the form', async () => {
+  const token = '+Ab/cD++eF/0123456789abcdefghijklmnopqrstu8='
+  const { admin, url } = await serve(token)
+  const page = await open(views.phone)
+  await page.goto(`${url}/?token=${token}`)
+  await isLive(page)
+  admin.setApiToken('new')
+  expect(await signIn(page, token)).toBe(401)
+  await page.getByRole('alert').waitFor()
+  expect(await accessibilityProblems(page, [views.phone])).toEqual([])
+  expect(await signIn(page, 'new')).toBe(303)
+  await isLive(page)
+})

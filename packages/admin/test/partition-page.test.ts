@@ -69,9 +69,6 @@ it('the partition ring page counts stored and derived tokens, and names an unkno
   const partitions = { 3: { ...entry, tokenScheme: 1 }, 4: { ...entry, tokenScheme: 9 } }
   await call('/api/v1/kv/parts', { method: 'PUT', body: { partitions } })
   const text = await (await call('/rings/parts')).text()
-  const counts = Array.from(
-    text.matchAll(/<td class="number">([^<]*)<\/td><td>(?:<form|<\/td><\/tr>)/g),
-    ([, count]) => count,
-  )
+  const counts = Array.from(text.matchAll(/<td data-label="Tokens" class="number">([^<]*)/g), ([, count]) => count)
   expect(counts).toEqual(['2', '2', '512 (derived)', 'unknown (scheme 9)', '0'])
 })

@@ -79,7 +79,13 @@ ${isPlain ? html`<nav><a href="${root || './'}">hearsay</a></nav>\n` : ''}${body
   })
 }
 
-/** Renders a table with headings. The columns whose indexes are in `numeric` are right-aligned. */
+/** The heading of a column of forms. */
+export const ACTIONS = 'Actions'
+
+/**
+ * Renders a table with headings. The columns whose indexes are in `numeric` are right-aligned. A table whose last
+ * column has actions never scrolls: its text wraps, and in a narrow window each row becomes a block of labelled cells.
+ */
 export function table(
   caption: string,
   headings: readonly string[],
@@ -87,10 +93,13 @@ export function table(
   numeric: readonly number[] = [],
 ): Html {
   const classOf = (index: number) => (numeric.includes(index) ? html` class="number"` : '')
-  const cell = (value: string | number | Html, index: number) => html`<td${classOf(index)}>${value}</td>`
+  const hasActions = headings.at(-1) === ACTIONS
+  const labelOf = (index: number) => (hasActions ? html` data-label="${headings[index] ?? ''}"` : '')
+  const cell = (value: string | number | Html, index: number) =>
+    html`<td${labelOf(index)}${classOf(index)}>${value}</td>`
   const head = (heading: string, index: number) => html`<th scope="col"${classOf(index)}>${heading}</th>`
   return html`<div class="framed" tabindex="0" role="group" aria-label="${caption}">
-<table>
+<table${hasActions ? html` class="with-actions"` : ''}>
 <caption>${caption}</caption>
 <thead><tr>${headings.map(head)}</tr></thead>
 <tbody>

@@ -48,7 +48,7 @@ ${withoutScript(node)}
 ${shardingCard}
 ${requestsCard}
 <section id="rings" class="card" aria-labelledby="rings-title" hidden>
-<header><h2 id="rings-title"><a id="ring-link" href="./">Ring</a></h2><span class="quiet" id="ring-summary"></span><select id="ring-choice" aria-label="Select a ring"></select></header>
+<header><h2 id="rings-title">Ring</h2><span class="quiet" id="ring-summary"></span><select id="ring-choice" aria-label="Select a ring"></select></header>
 <div class="ring">
 <figure>
 <svg id="ring-picture" viewBox="-100 -100 200 200" role="img" aria-label="Ring"><g id="ring-drawing"></g><text id="ring-count" y="6"></text><text id="ring-noun" class="noun" y="22"></text></svg>
@@ -61,6 +61,7 @@ ${requestsCard}
 </table>
 </div>
 </div>
+<footer><a id="ring-link" class="button" href="./">View or forget instances</a></footer>
 </section>
 <section id="keys" class="card" aria-labelledby="keys-title">
 <header><h2 id="keys-title">Keys</h2><span class="quiet" id="key-counts"></span></header>
