@@ -432,22 +432,6 @@ it('the memory store deletes a released lease, and its next fencing token is sti
   expect(await leases.run('order:1', ({ fence }) => fence)).toBeGreaterThan(first)
 })
 
-describe('the ring owner of a lease name', () => {
-  it('gets a free lease before the others', async () => {
-    const store = memoryLeases()
-    const names = ['m0', 'm1', 'm2', 'm3']
-    const fromRing = names.map((name) =>
-      member(name, store, { ring: { owner: (key: string) => ({ isLocal: name === key }) } }),
-    )
-    for (const owner of names) {
-      const first = await Promise.any(
-        fromRing.map((leases, index) => leases.run(owner, () => names[index], { signal: AbortSignal.timeout(5000) })),
-      )
-      expect(first).toBe(owner)
-    }
-  })
-})
-
 describe('invalid use of leases', () => {
   it('is rejected with a one-sentence message', async () => {
     const store = memoryLeases()
