@@ -55,7 +55,7 @@ it('the ring selector shows a ring, a row highlights its arcs, and the links lea
   expect(await page.locator('#ring-drawing .shares.found').getAttribute('data-of')).toBe('api-2')
   await page.getByLabel('Select a ring').selectOption('jobs/eu')
   expect(await instances.allTextContents()).toEqual(['gone', 'old', 'running'])
-  await click('link', 'Ring')
+  await click('link', 'View or forget instances')
   expect(await page.locator('h1').textContent()).toBe('Ring jobs/eu')
   await click('link', 'hearsay')
   await page.locator('#connection.open').waitFor()
@@ -85,7 +85,7 @@ it('Forget removes a stopped instance, and explains on a page why a running one 
   expect(ids()).toEqual(['old', 'running'])
   expect(await page.getByRole('row', { name: /^gone/ }).count()).toBe(0)
 
-  expect(await click('button', 'Forget', /^running/)).toBe(409)
+  expect(await click('button', 'Forget', /running 10\./)).toBe(409)
   expect(await page.getByRole('alert').textContent()).toMatch(/^running has a recent heartbeat.*"even if running"/)
   expect(await accessibilityProblems(page)).toEqual([])
   await looking.picture('refused')
@@ -93,10 +93,10 @@ it('Forget removes a stopped instance, and explains on a page why a running one 
 
   await click('link', 'Back to the form')
   await page
-    .getByRole('row', { name: /^running/ })
+    .getByRole('row', { name: /running 10\./ })
     .getByRole('checkbox')
     .check()
-  expect(await click('button', 'Forget', /^running/)).toBe(200)
+  expect(await click('button', 'Forget', /running 10\./)).toBe(200)
   expect(ids()).toEqual(['old'])
 })
 

@@ -1,5 +1,6 @@
 // Loses a member with a long name, and forgets it in Chromium, on a desktop and on a phone.
 import { createNode, type HearsayNode, memoryNetwork } from '@hearsay/node'
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import type { Browser, Locator } from 'playwright-core'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { accessibilityProblems } from './accessible.ts'
@@ -34,38 +35,41 @@ const areInSight = (elements: Locator): Promise<boolean[]> =>
     }),
   )
 
-it.each(['light', 'phone'] as const)('a lost member is forgotten, and still named, in the view %s', async (view) => {
-  const [survivor, lost] = await pair()
-  const { page, picture, faults, close } = await look(browser, survivor, undefined, view)
-  onTestFinished(close)
-  const pictures = async (name: string): Promise<void> => {
-    for (const each of view === 'light' ? (['dark', 'light'] as const) : [view]) await picture(name, each)
-  }
-  await page.locator('#connection.open').waitFor()
-  await lost.close()
-  await expect.poll(() => survivor.members().length, { timeout: 60_000 }).toBe(1)
-  expect(survivor.metrics().membership.healthScore).toBeGreaterThan(0)
+it.each([...nightlyOnly('light'), 'phone'] as const)(
+  'a lost member is forgotten, and still named, in the view %s',
+  async (view) => {
+    const [survivor, lost] = await pair()
+    const { page, picture, faults, close } = await look(browser, survivor, undefined, view)
+    onTestFinished(close)
+    const pictures = async (name: string): Promise<void> => {
+      for (const each of view === 'light' ? (['dark', 'light'] as const) : [view]) await picture(name, each)
+    }
+    await page.locator('#connection.open').waitFor()
+    await lost.close()
+    await expect.poll(() => survivor.members().length, { timeout: 60_000 }).toBe(1)
+    expect(survivor.metrics().membership.healthScore).toBeGreaterThan(0)
 
-  await page.getByRole('link', { name: 'View or forget instances' }).click()
-  await page.getByRole('heading', { name: 'Ring collectors/ring' }).waitFor()
-  const row = page.getByRole('row').filter({ hasText: nameOf(2) })
-  const needed = row.locator('[data-label=Ownership], [data-label=Serves], button, label')
-  expect(await areInSight(needed)).toEqual([true, true, true, true])
-  expect(await accessibilityProblems(page, [views[view]])).toEqual([])
-  await pictures('ring')
-  await row.getByRole('button', { name: 'Forget' }).click()
-  await row.waitFor({ state: 'detached' })
+    await page.getByRole('link', { name: 'View or forget instances' }).click()
+    await page.getByRole('heading', { name: 'Ring collectors/ring' }).waitFor()
+    const row = page.getByRole('row').filter({ hasText: nameOf(2) })
+    const needed = row.locator('[data-label=Ownership], [data-label=Serves], button, label')
+    expect(await areInSight(needed)).toEqual([true, true, true, true])
+    expect(await accessibilityProblems(page, [views[view]])).toEqual([])
+    await pictures('ring')
+    await row.getByRole('button', { name: 'Forget' }).click()
+    await row.waitFor({ state: 'detached' })
 
-  await page.clock.setSystemTime(Date.now() + 6 * 60_000)
-  await page.getByRole('link', { name: 'hearsay' }).click()
-  await page.locator('#connection.open').waitFor()
-  expect(await page.getByRole('heading', { level: 1 }).textContent()).toBe(`${nameOf(2)} is missing`)
-  expect(await accessibilityProblems(page, [views[view]])).toEqual([])
-  await pictures('missing')
+    await page.clock.setSystemTime(Date.now() + 6 * 60_000)
+    await page.getByRole('link', { name: 'hearsay' }).click()
+    await page.locator('#connection.open').waitFor()
+    expect(await page.getByRole('heading', { level: 1 }).textContent()).toBe(`${nameOf(2)} is missing`)
+    expect(await accessibilityProblems(page, [views[view]])).toEqual([])
+    await pictures('missing')
 
-  await page.getByRole('link', { name: 'memberlist' }).click()
-  await page.getByText('not updated without other members').waitFor()
-  expect(await accessibilityProblems(page, [views[view]])).toEqual([])
-  await pictures('memberlist')
-  expect(faults).toEqual([])
-})
+    await page.getByRole('link', { name: 'memberlist' }).click()
+    await page.getByText('not updated without other members').waitFor()
+    expect(await accessibilityProblems(page, [views[view]])).toEqual([])
+    await pictures('memberlist')
+    expect(faults).toEqual([])
+  },
+)
