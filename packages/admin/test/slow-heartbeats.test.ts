@@ -1,8 +1,13 @@
 // Tests which live members count as evidence that an instance with a stale heartbeat is running.
 import { createNode, memoryNetwork, ringDesc } from '@hearsay/node'
+import { markOfMember } from '@hearsay/ring/internal'
 import { expect, it, vi } from 'vitest'
+import { isOwnClockSuspect } from '../src/checks/clock-checks.ts'
 import { whyNotForgettable } from '../src/checks/forget-rule.ts'
 import { ringFacts, ringFindings } from '../src/overview/ring-findings.ts'
+
+/** The key in `versions` that identifies the hearsay member that wrote an entry. */
+const ORIGIN_COMPONENT = 0x6865_6173
 
 /** Evaluates ingesters `i0`, `i1`, … with these heartbeat ages, and Go members on the same host. */
 async function evaluate(agesS: readonly number[], names: readonly string[]) {
@@ -48,3 +53,24 @@ it.each([
   const { findings } = await evaluate([275, 280, 285], names)
   expect(findings.map(({ remedy }) => /^A flag .*--heartbeat-timeout/.test(remedy))).toEqual([isFirst, isFirst])
 })
+
+it.each([
+  ['a Go program', 'hearsay', false],
+  ['another member', 'hearsay', false],
+  ['another member', 'Go', false],
+  ['a Go program', 'Go', true],
+  ['the survivor', 'hearsay', true],
+])(
+  'an old entry of %s beside a %s survivor on its host casts doubt on the own clock: %s',
+  async (writer, kind, isRun) => {
+    await using node = await createNode({ name: 'survivor', transport: memoryNetwork(), logger: false })
+    const survivor = { ...node.members()[0]!, address: '10.9.0.1:7946', ...(kind === 'Go' && { incarnation: 1 }) }
+    const mark = markOfMember(writer === 'the survivor' ? survivor : { name: 'lost', address: '10.9.0.1:7947' })
+    const timestamp = Math.floor(Date.now() / 1000) - 900
+    const versions = writer === 'a Go program' ? {} : { [ORIGIN_COMPONENT]: mark }
+    const entry = { addr: '10.9.0.1:9095', state: 'ACTIVE', tokens: [1], timestamp, versions }
+    await node.kv.mergeIn('app', ringDesc, ringDesc.fromJson({ ingesters: { worker: entry } }))
+    const rings = ringFacts(node)
+    expect(isOwnClockSuspect(rings[0]!, rings, [survivor])).toBe(isRun)
+  },
+)

@@ -1,5 +1,6 @@
 /** Infers which member runs a ring instance, because dskit's entries do not record it. */
 import type { InstanceView } from '@hearsay/ring'
+import { markOfMember, routingMarkOf, showsHearsay } from '@hearsay/ring/internal'
 import { runsHearsay, stableName } from '@hearsay/runtime/internal'
 import { hostOf } from './components.ts'
 import type { MemberFacts, RingFacts } from './facts.ts'
@@ -15,18 +16,26 @@ type MemberFinder = (instance: InstanceView) => string | undefined
 
 /**
  * Matches instances to members by name, which equals the instance ID by default. Falls back to comparing hosts only if
- * no name in the ring matches, because the address of a dead instance is often reused by another process.
+ * no name in the ring matches, because the address of a dead instance is often reused by another process. A survivor on
+ * the same host is not taken for the member of an entry that identifies another one, or that another program wrote.
  */
 export function memberFinder({ view }: Pick<RingFacts, 'view'>, members: readonly MemberFacts[]): MemberFinder {
   const byName = new Map(members.flatMap(({ name }) => [[stableName(name), name] as const, [name, name] as const]))
   if (view.instances.some(({ id }) => byName.has(id))) return ({ id }) => byName.get(id)
   const membersByHost = groupBy(members, ({ address }) => hostOf(address))
   const instancesByHost = groupBy(view.instances, ({ address }) => hostOf(address))
-  return ({ address }) => {
+  return (instance) => {
+    const { address } = instance
     const onHost = membersByHost.get(hostOf(address)) ?? []
     const isOnlyPair = onHost.length === 1 && instancesByHost.get(hostOf(address))?.length === 1
-    return (isOnlyPair ? onHost[0] : onHost.find((member) => member.address === address))?.name
+    return onHost.find((member) => member.address === address || (isOnlyPair && mayRun(member, instance)))?.name
   }
+}
+
+function mayRun(member: MemberFacts, instance: InstanceView): boolean {
+  const mark = routingMarkOf(instance)
+  if (mark !== undefined) return mark === markOfMember(member)
+  return runsHearsay(member.incarnation) === showsHearsay(instance.versions)
 }
 
 /**
