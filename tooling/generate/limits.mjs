@@ -57,9 +57,11 @@ function limitsOf(folder) {
   })
 }
 
-/** Removes what the table already says: that this is a maximum, and the unit of a size. */
+/** Removes the reason for a limit, and what the table already says: that it is a maximum, and the unit of a size. */
 function subjectOf(sentence) {
-  const subject = sentence.replace(/^Maximum (number of )?|, in (UTF-8 )?bytes(?=\.$)|\.$/g, '')
+  const subject = sentence
+    .replace(/(: |, (so that|which|as in|where|reached) ).*/, '')
+    .replace(/^Maximum (number of )?|, in (UTF-8 )?bytes(?=\.$)|\.$/g, '')
   return subject.charAt(0).toUpperCase() + subject.slice(1)
 }
 

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import ts from 'typescript'
 import { root } from '../../bootstrap/checkout.mjs'
 import { declared } from '../public-api.mjs'
+import { sentencesOf } from '../sentences.mjs'
 import { aligned } from '../table.mjs'
 
 /** The most common error classes, which are listed first. */
@@ -28,15 +29,15 @@ export function errorsPage({ checker, exports }, problems) {
     '',
     '## Warnings',
     '',
-    'Every logged warning and error has a `code`. Without a `logger`, they are emitted as process warnings (`HearsayWarning`): a loss of data or messages up to ten times a minute for each code, and anything else once an hour for each peer and error. See [the default log](../observability.md#the-default-log).',
+    'Every logged warning and error has a `code`. Without a `logger`, they go to [the default log](../observability.md#the-default-log).',
     '',
     ...table(warnings),
     ...errorClasses().flatMap(({ name, from, summary, codes }) => [
       '',
       `## ${name}`,
       '',
-      // The summary of a class with one code is the cause in its table.
-      `${codes.length > 1 ? `${summary} ` : ''}Exported by ${from.map((entry) => `\`${entry}\``).join(', ')}.`,
+      // The first sentence of a summary only restates the name of the class.
+      [`Exported by ${from.map((entry) => `\`${entry}\``).join(', ')}.`, ...sentencesOf(summary).slice(1)].join(' '),
       '',
       ...table(codes),
     ]),

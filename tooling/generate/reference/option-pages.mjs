@@ -22,6 +22,15 @@ const COMMON = [
   'logger',
 ]
 
+/** The options that many calls take. The index describes them. */
+const GENERAL = {
+  signal: 'An `AbortSignal` that ends the call.',
+  logger:
+    'Receives log messages, and may be pino. `false` disables them. Without one, warnings become process warnings, unless `system` is set. `createAdmin` uses the logger of its node.',
+  system:
+    'Replaces the clock, the timers, the random source and the like, for example with those of `@hearsay/simulator`.',
+}
+
 /**
  * Returns the lines of each page, by its path in docs/reference.
  * @param {Map<string, Section[]>} packages The sections by package name, without the scope.
@@ -49,10 +58,14 @@ function indexPage(packages) {
     `Most programs need only these options of [\`createNode\`](options/node.md): ${listed(COMMON)}.`,
     '',
     'A call is listed under the package that defines it, even if you import it from `@hearsay/node`. Durations are in',
-    'milliseconds, and `signal` is an `AbortSignal` that ends the call. An option without a default is unset. Your editor shows the full description of each',
-    'call and option. These pages are generated from the source by `npm run generate`.',
+    'milliseconds, and an option without a default is unset. Your editor shows the full description of each call and',
+    'option. These pages are generated from the source by `npm run generate`.',
     '',
     ...Array.from(packages.keys(), (name) => `- [@hearsay/${name}](options/${name}.md)`),
+    '',
+    'Many calls take these options:',
+    '',
+    ...Object.entries(GENERAL).map(([name, meaning]) => `- \`${name}\`: ${meaning}`),
   ]
 }
 
@@ -62,18 +75,23 @@ function indexPage(packages) {
  * @param {Map<string, string>} described
  */
 function packageLines(name, sections, described) {
-  const signalOnly = sections.filter(({ options }) => options.every(isSignal))
+  const signalOnly = sections.filter(({ options }) => options.every(({ path }) => path === 'signal'))
   // Overloads share a heading.
   const byCall = Map.groupBy(
     sections.filter((section) => !signalOnly.includes(section)),
     ({ call }) => call,
   )
   const lines = Array.from(byCall).flatMap(([call, overloads]) => {
-    const options = new Map(
-      overloads.flatMap((each) => each.options).map((option) => [option.path + option.id, option]),
+    const byPath = Map.groupBy(
+      overloads.flatMap((each) => each.options),
+      ({ path }) => path,
     )
     const alike = overloads.flatMap((each) => [...each.alike]).filter((each) => each !== call)
-    return sectionLines(`${name}.md`, { call, options: [...options.values()], alike: new Set(alike) }, described)
+    return sectionLines(
+      `${name}.md`,
+      { call, options: Array.from(byPath.values(), merged), alike: new Set(alike) },
+      described,
+    )
   })
   const calls = signalOnly.flatMap(({ call, alike }) => [call, ...alike])
   return calls.length === 0 ? lines : [...lines, '', '## Only a signal', '', listed(calls.map(nameOf))]
@@ -85,12 +103,17 @@ function packageLines(name, sections, described) {
  * @param {Map<string, string>} described
  */
 function sectionLines(file, { call, options, alike }, described) {
-  const own = options.filter((option) => !isSignal(option) && !described.has(option.id))
+  const own = options.filter((option) => !isGeneral(option) && !described.has(option.id))
   // A group that is described elsewhere stands for its members.
   const shared = options.filter((option) => !own.includes(option))
   const named = shared.filter(({ path }) => !shared.some((group) => path.startsWith(`${group.path}.`)))
-  const links = Map.groupBy(named, (option) => (isSignal(option) ? '' : ` as in ${described.get(option.id)}`))
-  const takes = Array.from(links, ([link, group]) => listed(group.map(({ path }) => path)) + link)
+  const links = Map.groupBy(named, (option) => (isGeneral(option) ? '' : ` as in ${described.get(option.id)}`))
+  // `group.*` stands for the members of a group that has a description of its own, if all of them are shared.
+  const shown = ({ path }) => {
+    const group = path.slice(0, path.indexOf('.') + 1)
+    return group === '' || own.some((option) => option.path.startsWith(group)) ? path : `${group}*`
+  }
+  const takes = Array.from(links, ([link, group]) => listed(group.map(shown)) + link)
   for (const { id } of own) described.set(id, `[\`${nameOf(call)}\`](${file}#${anchorOf(call)})`)
   return [
     '',
@@ -101,8 +124,21 @@ function sectionLines(file, { call, options, alike }, described) {
   ]
 }
 
+/**
+ * Combines the variants of an option in several overloads, such as one for `true` and one for `false`.
+ * @param {Option[]} variants
+ */
+function merged(variants) {
+  const [first] = variants
+  return {
+    ...(variants.find(({ meaning }) => meaning !== '') ?? first),
+    type: [...new Set(variants.map(({ type }) => type))].join(' or '),
+    standard: variants.every(({ standard }) => standard === first.standard) ? first.standard : '',
+  }
+}
+
 /** @param {Option} option */
-const isSignal = ({ path }) => path === 'signal'
+const isGeneral = ({ path }) => Object.hasOwn(GENERAL, path)
 
 /** @param {string[]} names */
 const listed = (names) => Array.from(new Set(names), (name) => `\`${name}\``).join(', ')

@@ -16,6 +16,8 @@ const left = /^@hearsay\/(cli|config|daemon|runtime|simulator)$|\/(internal|laws
 const first = ['createNode', 'HearsayNode', 'Rpc', 'RingRpc', 'Topic', 'KvStore', 'TypedKey', 'CrdtKey', 'Ring']
 /** Interfaces that applications implement rather than call. */
 const implemented = ['AdminNode', 'AdminRing', 'Disk', 'PostgresJs', 'RingStore', 'SeedProvider', 'TransportSource']
+/** Options whose members are not listed: an interface to implement, and the switches that differences.md describes. */
+const opaque = ['system', 'policy']
 /** The variable name that the manual uses for an instance of each type. */
 const objects = {
   HearsayNode: 'node',
@@ -41,8 +43,8 @@ export function collectOptions({ checker, exports }, problems) {
     })
     .sort((a, b) => rank(a) - rank(b))
   for (const exported of symbols)
-    for (const { call, type } of callsOf(exported)) {
-      const options = rowsOf(type, '', call.startsWith('createNode('))
+    for (const { call, about, type } of callsOf(exported)) {
+      const options = rowsOf(type, '', call.startsWith('createNode('), about)
       if (options.length === 0) continue
       const [, name] = placeOf(declared(checker, exported)).split(sep)
       const sections = packages.get(name) ?? []
@@ -64,7 +66,7 @@ export function collectOptions({ checker, exports }, problems) {
         if (!last || !takesOptions(last) || isDeprecated(signature) || isInternal(signature)) return []
         // A destructured parameter has no name.
         const names = parameters.map((each) => (each.name.startsWith('__') ? 'options' : each.name))
-        return [{ call: `${called}(${names.join(', ')})`, type: last.type }]
+        return [{ call: `${called}(${names.join(', ')})`, about: commentOf(signature), type: last.type }]
       })
     const type = symbol.flags & ts.SymbolFlags.Value ? checker.getTypeOfSymbol(symbol) : undefined
     const isObject = symbol.flags & (ts.SymbolFlags.Class | ts.SymbolFlags.Interface)
@@ -94,22 +96,22 @@ export function collectOptions({ checker, exports }, problems) {
   }
 
   /** Returns a table row for each option, including the options in nested groups. */
-  function rowsOf(type, prefix, isOfNode) {
+  function rowsOf(type, prefix, isOfNode, about = '') {
     return checker
       .getPropertiesOfType(type)
       .filter((option) => isOwn(option) && !isInternal(option) && !isDeprecated(option))
       .flatMap((option) => {
         const path = prefix + option.name
         const ofOption = checker.getNonNullableType(checker.getTypeOfSymbol(option))
-        const { meaning, standard } = split(commentOf(option))
-        // The members of `system` are an interface to implement, not options to choose.
-        const group = option.name !== 'system' && isGroup(ofOption) ? rowsOf(ofOption, `${path}.`, isOfNode) : []
+        // An option that is declared inline in a signature is documented by the comment of the function.
+        const isInline = option.declarations[0].parent.kind === ts.SyntaxKind.TypeLiteral && prefix === ''
+        const mentions = isInline ? sentencesOf(about).filter((each) => each.includes(`\`${option.name}`)) : []
+        const { meaning, standard } = split(commentOf(option) || mentions.join(' '))
+        const group = !opaque.includes(option.name) && isGroup(ofOption) ? rowsOf(ofOption, `${path}.`, isOfNode) : []
         const isFunction = ofOption.getCallSignatures().length > 0
         const shown = isGroup(ofOption) ? 'object' : isFunction ? 'function' : `\`${textOf(option, ofOption)}\``
         const required = option.flags & ts.SymbolFlags.Optional ? '' : 'required'
         const usual = (isOfNode && group.length === 0 && ofProfiles(path)) || standard || required
-        // An option that is declared inline in a signature is documented by the comment of the function.
-        const isInline = option.declarations[0].parent.kind === ts.SyntaxKind.TypeLiteral && prefix === ''
         if (!takesUndefined(option))
           problems.push(`${placeOf(option)}: the type of ${path} needs "| undefined", for process.env.NAME`)
         if (meaning === '' && !isInline) problems.push(`${placeOf(option)}: the option ${path} has no comment`)
@@ -172,7 +174,10 @@ const isDeprecated = (declaration) => (declaration.getJsDocTags?.() ?? []).some(
 
 /** Matches a sentence that states a requirement or a range, or what a particular value or a condition does. */
 const RULE =
-  /\b(must|[Rr]equire[sd]?|[Nn]eeds|[Cc]annot|[Aa]t (least|most)|disables?|never|Implies)\b|^(If|With|Without|Otherwise|From|0|`[^`]+`:?) /
+  /\b([Mm]ust|[Rr]equire[sd]?|[Nn]eeds|[Cc]annot|[Aa]t (least|most)|disables?|never|Implies)\b|^(If|With|Without|Otherwise|From|0|`[^`]+`:?) /
+
+/** Matches a sentence that makes no sense without the one before it. */
+const CONTINUATION = /^(Otherwise|If so|If not)\b|\b(is|are) then\b/
 
 /**
  * Splits a comment into its meaning and its default, which is a separate sentence that begins with "Default". The
@@ -185,7 +190,10 @@ function split(comment) {
   const standard = sentences
     .filter(isDefault)
     .map((sentence) => sentence.replace(/^Defaults?:? |\.$/g, '').replace(/^Otherwise/, 'otherwise'))
-  const meaning = sentences.filter((sentence, at) => !isDefault(sentence, at) && (at === 0 || RULE.test(sentence)))
+  const isRule = (at) =>
+    at < sentences.length &&
+    (RULE.test(sentences[at]) || (CONTINUATION.test(sentences[at + 1] ?? '') && isRule(at + 1)))
+  const meaning = sentences.filter((sentence, at) => !isDefault(sentence, at) && (at === 0 || isRule(at)))
   return { meaning: meaning.join(' '), standard: standard.join('; ') }
 }
 

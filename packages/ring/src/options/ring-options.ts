@@ -123,7 +123,7 @@ export interface RingOptions extends RingViewOptions {
   readonly instance: RingInstanceOptions
   /**
    * Interval between this instance's heartbeats. Must not exceed the heartbeat timeout. Default: a quarter of the
-   * heartbeat timeout, and no more than 15,000. With a shorter period than that, heartbeats never pause.
+   * heartbeat timeout, and no more than 15,000. With a period below 15,000, heartbeats never pause.
    */
   readonly heartbeatPeriodMs?: number | undefined
   /**
