@@ -165,6 +165,14 @@ export default {
   cleanUrls: true,
   lastUpdated: false,
   markdown: {
+    // The pages link to headings by GitHub's anchors, which drop punctuation instead of replacing it with dashes.
+    anchor: {
+      slugify: (heading) =>
+        heading
+          .toLowerCase()
+          .replace(/[^\p{L}\p{N}_ -]/gu, '')
+          .replaceAll(' ', '-'),
+    },
     config: (md) => md.use(repositoryLinks).use(codeWrapping),
     ...(isLayoutOnly && { highlight: plainCode }),
   },

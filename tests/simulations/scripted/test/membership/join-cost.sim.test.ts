@@ -42,8 +42,8 @@ function dnsSeed(cluster: Cluster, members: readonly Member[]): NodeOptions {
   return { join: ['dns+members.internal:7946'] }
 }
 
-// "Long seed lists" in docs/reference/membership.md: the first eight addresses and the oldest member, with at most two
-// exchanges each.
+// "Long seed lists" in docs/contributing/mechanisms.md: the first eight addresses and the oldest member, with at most
+// two exchanges each.
 it.each([20, ...nightlyOnly(40)])(
   'a start beside %i members makes at most 18 push/pulls, and all of them list it',
   async (count) => {
