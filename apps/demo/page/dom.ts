@@ -31,7 +31,7 @@ export function offerMembers(form: HTMLFormElement, members: readonly MemberJson
   for (const [index, { name, condition }] of members.entries()) {
     const option = select.options[index] ?? select.appendChild(new Option(name, name))
     say(option, condition === 'running' ? name : `${name} (${condition})`)
-    option.disabled = condition === 'killed' || condition === 'stalled'
+    option.disabled = condition !== 'running' && condition !== 'starting'
   }
   const running = members.find(({ condition }) => condition === 'running')
   if (running && select.selectedOptions[0]?.disabled) select.value = running.name

@@ -7,13 +7,26 @@ import { headlineOf } from './headline.ts'
 import { showKeys } from './keys.ts'
 import { showMembers } from './members.ts'
 import { showNetwork } from './network.ts'
+import { showRing } from './ring.ts'
 import { showSettings } from './settings.ts'
 import { showSpread } from './spread.ts'
+import { showStore } from './store.ts'
+
+const views = [
+  showAutoplay,
+  showNetwork,
+  showMembers,
+  showRing,
+  showStore,
+  showSettings,
+  showSpread,
+  showKeys,
+  showEvents,
+]
 
 void poll((state) => {
   say(byId('headline'), state ? headlineOf(state) : 'Contact lost. Is the demo still running?')
   for (const id of ['cards', 'autoplay']) byId(id).inert = state === undefined
   if (state === undefined) return
-  for (const show of [showAutoplay, showNetwork, showMembers, showSettings, showSpread, showKeys, showEvents])
-    show(state)
+  for (const show of views) show(state)
 })

@@ -1,4 +1,5 @@
 /** The list of members, each with its controls. */
+import { hasEnded } from '../src/member-state.ts'
 import type { DemoJson, MemberJson } from '../src/page/state.ts'
 import { perform } from './client.ts'
 import { byId, element, enable, keeper, mark, onPress, say } from './dom.ts'
@@ -6,6 +7,7 @@ import { describe, type Opinion, opinionsOf, worst } from './opinions.ts'
 
 const controls = [
   ['kill', 'Kill', 'End the process without warning, like kill -9'],
+  ['stop', 'Stop', 'Hand the keys over, and leave gracefully'],
   ['restart', 'Restart', 'Start a new process under this name'],
   ['stall', 'Stall', 'Freeze the process for a few seconds'],
 ] as const
@@ -39,7 +41,8 @@ const showRows = keeper<readonly [MemberJson, readonly Opinion[]], HTMLElement>(
     mark(part('condition'), 'class', `condition ${condition}`)
     say(part('seen'), condition === 'starting' ? '' : describe(given))
     mark(part('seen'), 'class', `seen ${worst(given)}`)
-    enable(part('kill'), condition !== 'killed')
+    enable(part('kill'), !hasEnded({ condition }))
+    enable(part('stop'), condition === 'running')
     enable(part('restart'), condition !== 'starting')
     enable(part('stall'), condition === 'running')
   },

@@ -17,6 +17,11 @@ const buttons = [...document.querySelectorAll<HTMLElement>('[data-preset]')]
 let shown: string | undefined
 
 onSubmit(form, changeRing)
+// As with the flags: under direct replication, these settings would have no visible effect.
+for (const input of form.querySelectorAll('input'))
+  input.addEventListener('input', () => {
+    field(form, 'replication').value = 'gossip'
+  })
 for (const button of buttons)
   onPress(button, () => {
     fill(presets[button.dataset.preset!]!)
@@ -31,7 +36,13 @@ export function showSettings({ settings, members, isStarting }: DemoJson): void 
   for (const button of buttons) mark(button, 'aria-current', String(button.dataset.preset === techniqueOf(settings)))
 }
 
-function techniqueOf({ replication, gossipIntervalMs, gossipNodes, pushPullIntervalMs }: Settings): string | undefined {
+/** Returns the fastest technique that is on. */
+export function techniqueOf({
+  replication,
+  gossipIntervalMs,
+  gossipNodes,
+  pushPullIntervalMs,
+}: Settings): string | undefined {
   if (replication === 'direct') return 'direct'
   if (gossipIntervalMs > 0 && gossipNodes > 0) return 'gossip'
   return pushPullIntervalMs > 0 ? 'push-pull' : undefined

@@ -2,8 +2,8 @@
 import type { Settings } from './settings.ts'
 
 export type Action =
-  | { readonly do: 'kill' | 'restart' | 'stall'; readonly member: string }
-  | { readonly do: 'add' | 'split' | 'heal' | 'play' | 'stop-playing' }
+  | { readonly do: 'kill' | 'stop' | 'restart' | 'stall'; readonly member: string }
+  | { readonly do: 'add' | 'split' | 'heal' | 'accept-loss' | 'play' | 'stop-playing' }
   | { readonly do: 'write'; readonly member: string; readonly key: string; readonly value: string }
   /** If `settings` differ from the cluster's, all members restart with them first. */
   | { readonly do: 'change-ring'; readonly member: string; readonly settings?: Settings }
@@ -35,10 +35,12 @@ export function parseAction(body: unknown): Action {
     case 'add':
     case 'split':
     case 'heal':
+    case 'accept-loss':
     case 'play':
     case 'stop-playing':
       return { do: fields.do }
     case 'kill':
+    case 'stop':
     case 'restart':
     case 'stall':
       return { do: fields.do, member: text('member') }

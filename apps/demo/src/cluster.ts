@@ -8,9 +8,12 @@ import { Refusal } from './actions.ts'
 import { duration } from './duration.ts'
 import type { EventLog } from './event-log.ts'
 import type { MemberProcess } from './member-process.ts'
+import { hasEnded, type ShownMember } from './member-state.ts'
 import { type EntryVersion, MAX_KEYS, type MemberOptions, type Notice, now } from './messages.ts'
 import { type Settings, withSettings } from './settings.ts'
 import { Spread } from './spread.ts'
+import { StoreOperator } from './store/operator.ts'
+import type { ReplicaState, StoreClient } from './store/protocol.ts'
 
 /** Duration of a stall, long enough for the other members to detect it. */
 const STALL_MS = 6000
@@ -36,24 +39,11 @@ export interface PageAccess {
 /** Starts the process of a member. */
 export type Launcher = (options: MemberOptions) => MemberProcess
 
-/** The fields of a member that the demo displays. */
-export interface ShownMember {
-  readonly name: string
-  readonly condition: 'starting' | 'running' | 'stalled' | 'killed'
-  readonly address: string
-  /** The member's side of the network partition, or 0 if there is no partition. */
-  readonly side: number
-  /** The member's copy of the visitor's keys. */
-  readonly values: ReadonlyMap<string, string>
-  /** The status of each member in this member's view, by name. */
-  readonly statuses: ReadonlyMap<string, MemberStatus>
-  /** The URL of the member's live page. */
-  readonly page: string | undefined
-}
-
 type ClusterMember = { -readonly [Field in keyof ShownMember]: ShownMember[Field] } & {
   readonly statuses: Map<string, MemberStatus>
   readonly process: MemberProcess
+  readonly client: StoreClient
+  replica: ReplicaState
   /** Resolves when the member has joined the ring, or has failed to. */
   whenRegistered: Promise<unknown> | undefined
   /** The member's own ring entry. */
@@ -70,6 +60,7 @@ export const MAX_NODES = 26
 const SIDES_APART = 'each side has declared the other dead'
 const TOGETHER = 'the cluster has merged again'
 const foundDead = (name: string): string => `all members have declared ${name} dead`
+const isGone = (status: MemberStatus = 'dead'): boolean => status === 'dead' || status === 'left'
 const foundAlive = (name: string): string => `all members see ${name} as alive`
 
 export class Cluster {
@@ -78,6 +69,7 @@ export class Cluster {
   isComplete = false
   /** The latest ring change. */
   spread: Spread | undefined
+  readonly store: StoreOperator
   readonly #members: ClusterMember[] = []
   readonly #access: PageAccess
   readonly #launcher: Launcher
@@ -93,14 +85,15 @@ export class Cluster {
     this.#launcher = launcher
     this.#log = log
     this.#onChange = onChange
+    this.store = new StoreOperator(log, onChange)
   }
 
-  /** All members in the order in which they were added, including killed ones. */
+  /** All members in the order in which they were added, including those that have ended. */
   get members(): readonly ShownMember[] {
     return this.#members
   }
 
-  /** Starts `count` members. Resolves when all of them are up, and have the same ring. */
+  /** Starts `count` members. Resolves when all of them are up, and have the same ring. The store follows. */
   async start(count: number): Promise<void> {
     await this.add()
     let started = 1
@@ -111,6 +104,7 @@ export class Cluster {
     // With gossip off, the registrations would not spread until the first push/pull.
     await Promise.allSettled(this.#running().map(({ process }) => process.request({ do: 'propagate' })))
     this.isComplete = true
+    void this.store.run()
     this.#onChange()
   }
 
@@ -118,13 +112,15 @@ export class Cluster {
   add(): Promise<void> {
     const name = names.split(' ')[this.#members.length]
     if (name === undefined) throw new Refusal(`the demo runs at most ${MAX_NODES} members`)
+    this.store.willChange(name, 'added')
     return this.#launch(name, this.#members.length, this.#members.at(-1)?.side ?? 0)
   }
 
   /** Starts a new process under a member's name. Kills the old one first, if it still runs. */
   restart(name: string): Promise<void> {
     const member = this.#find(name)
-    if (member.condition !== 'killed') this.kill(name)
+    if (!hasEnded(member)) this.kill(name)
+    this.store.willChange(name, 'restarted')
     this.#log.forget(foundDead(name))
     return this.#launch(name, this.#members.indexOf(member), member.side)
   }
@@ -132,9 +128,31 @@ export class Cluster {
   /** Kills a member's process, so that it does not leave the cluster gracefully. */
   kill(name: string): void {
     const member = this.#find(name)
-    if (member.condition === 'killed') throw new Refusal(`${name} is not running: restart it, or select another member`)
+    if (hasEnded(member)) throw new Refusal(`${name} is not running: restart it, or select another member`)
     this.#markKilled(member, 'is killed without leaving the cluster')
     void member.process.end('SIGKILL')
+  }
+
+  /** Makes a member hand its keys over and leave the cluster. It keeps running if the handover fails. */
+  stop(name: string): void {
+    const member = this.#findRunning(name)
+    if (!member.replica.isJoined) throw new Refusal(`${name} is still joining the store: wait for it, or kill it`)
+    this.store.willChange(name, 'stopped')
+    member.condition = 'stopping'
+    this.#log.add(`${name} stops gracefully: it hands its keys over first`)
+    const isCurrent = (): boolean => member.condition === 'stopping' && !this.#isClosed
+    member.process.request({ do: 'leave' }).then(
+      () => {
+        if (isCurrent()) this.#markEnded(member, 'stopped', 'has left the cluster')
+        return member.process.end()
+      },
+      () => {
+        if (!isCurrent()) return
+        member.condition = 'running'
+        this.store.willChange(name, 'not stopped')
+        this.#log.add(`${name} keeps its keys, and goes on running`)
+      },
+    )
   }
 
   /** Stalls a process for {@link STALL_MS}. */
@@ -154,7 +172,7 @@ export class Cluster {
 
   /** Partitions the network, with half of the living members on each side. */
   split(): void {
-    const living = this.#members.filter(({ condition }) => condition !== 'killed')
+    const living = this.#members.filter((member) => !hasEnded(member))
     if (this.#isSplit) throw new Refusal('the network is already partitioned: heal it first')
     if (living.length < 2) throw new Refusal('a partition needs two members: restart or add one')
     const half = Math.ceil(living.length / 2)
@@ -166,7 +184,7 @@ export class Cluster {
     this.spread?.disturb('a partition')
     this.#expect(SIDES_APART, this.#sides(), () =>
       this.#listening().every(({ side, statuses }) =>
-        this.#members.every((other) => other.side === side || (statuses.get(other.name) ?? 'dead') === 'dead'),
+        this.#members.every((other) => other.side === side || isGone(statuses.get(other.name))),
       ),
     )
   }
@@ -188,7 +206,7 @@ export class Cluster {
     const { side, process } = this.#findRunning(name)
     const keys = new Set([key, ...this.#members.flatMap(({ values }) => [...values.keys()])])
     if (keys.size > MAX_KEYS) throw new Refusal(`the demo shows at most ${MAX_KEYS} keys: write to one of them`)
-    const text = `${side === 0 ? 'all members have' : 'its side has'} ${value}`
+    const text = `${side === 0 ? 'all members have' : 'its side has'} ${key} = ${value}`
     this.#log.forget(this.#writes.get(key) ?? '')
     this.#writes.set(key, text)
     this.#log.add(`${name} sets ${key} to ${value}`)
@@ -223,6 +241,7 @@ export class Cluster {
   /** Terminates all member processes. */
   async close(): Promise<void> {
     this.#isClosed = true
+    this.store.close()
     this.#log.forgetAll()
     await Promise.all(this.#members.map(({ process }) => process.end('SIGKILL')))
   }
@@ -243,14 +262,17 @@ export class Cluster {
       page: undefined,
       whenRegistered: undefined,
       process,
+      client: process.store,
+      replica: { isJoined: false, keys: [] },
       entry: undefined,
       isUnknownAcross: side > 0,
     }
     this.#members[index] = member
     this.#follow(member)
+    this.store.follow(member)
     this.#onChange()
     const up = await process.next('up').catch(() => undefined)
-    if (!up || member.condition === 'killed' || this.#isClosed) return
+    if (!up || hasEnded(member) || this.#isClosed) return
     member.condition = 'running'
     member.address = up.report.address
     for (const each of up.report.members) member.statuses.set(each.name, each.status)
@@ -262,16 +284,17 @@ export class Cluster {
     this.#expect(`all members know ${name}`, [[member]], () => this.#haveAllStatus(name, 'alive'))
     // A failure is logged by `#follow`.
     member.whenRegistered = process.request({ do: 'register', tokens: 64 }).catch(() => {})
+    process.send({ do: 'join-store' })
     const served = await process.request({ do: 'serve-page', ...this.#access }).catch(() => undefined)
     member.page = served?.report.page
     await member.whenRegistered
     this.#changed()
   }
 
-  /** Applies the notices of a member's process. Those that arrive after it was killed are ignored. */
+  /** Applies the notices of a member's process. Those that arrive after it has ended are ignored. */
   #follow(member: ClusterMember): void {
     const { name, process } = member
-    const isCurrent = (): boolean => member.condition !== 'killed' && !this.#isClosed
+    const isCurrent = (): boolean => !hasEnded(member) && !this.#isClosed
     process.on('member', (notice) => isCurrent() && this.#memberChanged(member, notice))
     process.on('ring-stored', (notice) => {
       if (!isCurrent()) return
@@ -283,27 +306,34 @@ export class Cluster {
       member.values = new Map(values)
       this.#changed()
     })
+    process.on('replica', (replica) => {
+      member.replica = replica
+    })
     process.on('error', ({ message }) => isCurrent() && this.#log.add(`${name}: ${message}`))
     process.onExit(() => isCurrent() && this.#markKilled(member, 'exited unexpectedly'))
   }
 
   #markKilled(member: ClusterMember, what: string): void {
     const { name } = member
-    member.condition = 'killed'
+    this.store.willChange(name, 'killed')
+    this.#markEnded(member, 'killed', what)
+    this.#log.expect(foundDead(name), () => this.#listening().every(({ statuses }) => isGone(statuses.get(name))))
+  }
+
+  #markEnded(member: ClusterMember, condition: 'killed' | 'stopped', what: string): void {
+    const { name } = member
+    member.condition = condition
     member.statuses.clear()
     member.values = new Map()
     this.#log.add(`${name} ${what}`)
     this.#measure((spread) => spread.killed(name))
     // Without a running member, every expectation would hold vacuously.
-    if (this.#listening().length === 0) return this.#log.forgetAll()
-    this.#log.expect(foundDead(name), () =>
-      this.#listening().every(({ statuses }) => (statuses.get(name) ?? 'dead') === 'dead'),
-    )
+    if (this.#listening().length === 0) this.#log.forgetAll()
   }
 
   /** Expects a state that concerns these groups of processes. It would hold vacuously once a whole group is killed. */
   #expect(text: string, groups: readonly (readonly ClusterMember[])[], isTrue: () => boolean): void {
-    this.#log.expect(text, isTrue, () => groups.some((group) => group.every(({ condition }) => condition === 'killed')))
+    this.#log.expect(text, isTrue, () => groups.some((group) => group.every(hasEnded)))
   }
 
   #changed(): void {
@@ -372,7 +402,7 @@ export class Cluster {
   }
 
   #listening(): readonly ClusterMember[] {
-    return this.#members.filter(({ condition }) => condition === 'running' || condition === 'stalled')
+    return this.#members.filter((member) => member.condition !== 'starting' && !hasEnded(member))
   }
 
   #find(name: string): ClusterMember {

@@ -4,6 +4,7 @@ import { type Action, Refusal } from './actions.ts'
 import { Cluster, type Launcher, type PageAccess } from './cluster.ts'
 import { EventLog } from './event-log.ts'
 import { MemberProcess } from './member-process.ts'
+import { hasEnded } from './member-state.ts'
 import { now } from './messages.ts'
 import { describeSettings } from './output.ts'
 import type { Settings } from './settings.ts'
@@ -18,7 +19,18 @@ export const COLOUR_KEY = 'colour'
 /** The values of {@link COLOUR_KEY}. The terminal displays each in its own colour. */
 const colours = ['blue', 'green', 'yellow', 'red', 'magenta', 'cyan']
 
-const script = ['write', 'kill', 'restart', 'change-ring', 'stall', 'split', 'write', 'heal'] as const
+const script = [
+  'write',
+  'kill',
+  'restart',
+  'change-ring',
+  'stall',
+  'split',
+  'write',
+  'heal',
+  'stop',
+  'restart',
+] as const
 
 /** A ring change that has reached all members. */
 export interface EarlierSpread {
@@ -82,6 +94,10 @@ export class Controller {
     switch (action.do) {
       case 'kill':
         return cluster.kill(action.member)
+      case 'stop':
+        return cluster.stop(action.member)
+      case 'accept-loss':
+        return cluster.store.acceptLoss()
       case 'restart':
         return void cluster.restart(action.member)
       case 'stall':
@@ -149,8 +165,8 @@ export class Controller {
     const step = script[this.#stepCount % script.length]!
     // The offset grows with each pass, so that the same step affects another member next time.
     const turn = this.#stepCount + Math.floor(this.#stepCount++ / script.length)
-    const killed = members.find(({ condition }) => condition === 'killed')
-    if (killed) return { do: 'restart', member: killed.name }
+    const ended = members.find((member) => hasEnded(member) || member.condition === 'stopping')
+    if (ended) return { do: 'restart', member: ended.name }
     const member = members[turn % members.length]!.name
     if (step === 'write') return this.nextColour(member)
     return step === 'split' || step === 'heal' ? { do: step } : { do: step, member }

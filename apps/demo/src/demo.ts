@@ -16,12 +16,12 @@ import { runTour } from './tour/tour.ts'
 const usage = `npm run demo -- [--nodes N] [--host IP] [--tour] [--once] [--json] [SETTINGS]
 
 In a terminal: runs a cluster with one process per member, and prints the link to its page.
-Use the page or the keys to kill, stall or add members, partition the network, and change the ring.
+Use the page or the keys to kill, stop, stall or add members, partition the network, and change the ring.
 
   --nodes N   initial number of members, 1 to ${MAX_NODES} (default 5)
   --host IP   address of this machine on which to serve the page, as for a phone (default 127.0.0.1)
-  --tour      run a seven-chapter tour instead (implied by --once, --json or no terminal)
-  --once      exit after the tour, with status 0 if all members agree and 1 otherwise
+  --tour      run an eight-chapter tour instead (implied by --once, --json or no terminal)
+  --once      exit after the tour, with status 0 if all members agree and no write is lost, else 1
   --json      print one JSON object per line
   --help      show this help
 
@@ -62,8 +62,8 @@ const write = (line: string): void => {
 const printer = options.json ? jsonPrinter(write) : textPrinter(write, hasColours)
 
 try {
-  const { members, agreed, page } = await runTour(printer, options.settings)
-  process.exitCode = agreed ? 0 : 1
+  const { members, hasPassed, page } = await runTour(printer, options.settings)
+  process.exitCode = hasPassed ? 0 : 1
   if (!options.once) {
     printer.chapter('The cluster keeps running', `${page ? `Live page: ${page}   ` : ''}Press Ctrl-C to stop.`)
     members[0]?.on('member', ({ event, name }) =>

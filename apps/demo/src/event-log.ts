@@ -1,7 +1,7 @@
 import { duration } from './duration.ts'
 
 export interface LogLine {
-  /** Milliseconds since the start. */
+  /** Milliseconds since the epoch. */
   readonly at: number
   readonly text: string
 }
@@ -21,17 +21,15 @@ export class EventLog {
   readonly lines: LogLine[] = []
   readonly #now: () => number
   readonly #onChange: () => void
-  readonly #startedAt: number
   #expected: Expectation[] = []
 
   constructor(now: () => number, onChange: () => void) {
     this.#now = now
     this.#onChange = onChange
-    this.#startedAt = now()
   }
 
   add(text: string): void {
-    this.lines.push({ at: this.#now() - this.#startedAt, text })
+    this.lines.push({ at: this.#now(), text })
     if (this.lines.length > MAX_LINES) this.lines.shift()
     this.#onChange()
   }

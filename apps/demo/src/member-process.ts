@@ -3,6 +3,7 @@ import { type ChildProcess, fork } from 'node:child_process'
 import { EventEmitter, once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import type { Command, MemberOptions, Notice, Request } from './messages.ts'
+import type { StoreClient } from './store/protocol.ts'
 
 type NoticeOf<Type extends Notice['type']> = Extract<Notice, { type: Type }>
 
@@ -11,6 +12,13 @@ const END_TIMEOUT_MS = 2000
 
 export class MemberProcess {
   readonly name: string
+  /** Calls the replicated store through this member. */
+  readonly store: StoreClient = {
+    write: (item) => this.#callStore('write', item),
+    read: (key) => this.#callStore('read', key),
+    forget: (request) => this.#callStore('forget', request),
+    inspect: () => this.#callStore('inspect', undefined),
+  }
   readonly #process: ChildProcess
   readonly #notices = new EventEmitter().setMaxListeners(0)
   #nextId = 1
@@ -89,5 +97,12 @@ export class MemberProcess {
     this.#process.kill(signal)
     const timer = setTimeout(() => this.#process.kill('SIGKILL'), END_TIMEOUT_MS)
     await exit.finally(() => clearTimeout(timer))
+  }
+
+  async #callStore<Value>(method: keyof StoreClient, argument: unknown): Promise<Value> {
+    const id = this.send({ do: 'call-store', method, argument })
+    const { value, failure } = await this.next('result', (notice) => notice.id === id, undefined, id)
+    if (failure !== undefined) throw new Error(failure)
+    return value as Value
   }
 }

@@ -14,6 +14,7 @@ import {
   type Request,
   type Route,
 } from './messages.ts'
+import { joinStore, leaveStore, storeClient } from './store/replica.ts'
 
 const RING = 'demo/ring'
 /** Prefix of the visitor's keys. */
@@ -25,8 +26,8 @@ const send = (notice: Notice): void => {
   // With a callback, a parent that has just exited causes no uncaught error.
   if (process.connected) process.send?.(notice, () => {})
 }
-const sendError = (error: unknown, id?: number): void =>
-  send({ type: 'error', id, message: error instanceof Error ? error.message : String(error) })
+const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
+const sendError = (error: unknown, id?: number): void => send({ type: 'error', id, message: messageOf(error) })
 
 // Exit with the parent. SIGINT is ignored, because Ctrl-C reaches the whole process group and the parent controls
 // shutdown.
@@ -67,6 +68,13 @@ async function run({
   node.kv.observeArrivals((key, route) => key === RING && sendRing(node, route))
   send({ type: 'up', at: now(), report: reportOf(node) })
   process.on('message', ({ id, command }: Request) => {
+    if (command.do === 'call-store')
+      return void storeClient(node)
+        [command.method](command.argument as never)
+        .then(
+          (value) => send({ type: 'result', id, value }),
+          (error) => send({ type: 'result', id, failure: messageOf(error) }),
+        )
     const at = now()
     execute(node, transport, command).then(
       () => send({ type: 'answer', id, at, report: reportOf(node) }),
@@ -123,7 +131,10 @@ async function execute(node: HearsayNode, transport: CuttableTransport, command:
     case 'serve-page':
       page = (await serveHttp(command.host, 0, createAdmin(node, { apiToken: command.apiToken }))).url
       return
+    case 'join-store':
+      return joinStore(node, (state) => send({ type: 'replica', ...state }), sendError)
     case 'leave':
+      await leaveStore(node)
       await node.leave()
       // Deferred, so that the response is sent before the IPC channel closes.
       setImmediate(() => process.disconnect?.())

@@ -1,5 +1,6 @@
 /** The IPC messages between the demo and its member processes. */
 import type { HearsayNode, MemberStatus, NodeOptions, RingOptions } from '@hearsay/node'
+import type { ReplicaState, StoreClient } from './store/protocol.ts'
 
 /** Maximum number of keys that the visitor can write, and that a member reports. */
 export const MAX_KEYS = 12
@@ -43,7 +44,11 @@ export type Command =
   | { readonly do: 'stall'; readonly forMs: number }
   /** Serve the live page on a free port. */
   | { readonly do: 'serve-page'; readonly host: string; readonly apiToken: string }
-  /** Leave the ring and the cluster, then exit. */
+  /** Join the replicated store. The `replica` notices report the progress. */
+  | { readonly do: 'join-store' }
+  /** Call a method of the member's {@link StoreClient}. The response is a `result`. */
+  | { readonly do: 'call-store'; readonly method: keyof StoreClient; readonly argument: unknown }
+  /** Leave the rings and the cluster, then exit. The member goes on if it cannot hand its keys over. */
   | { readonly do: 'leave' }
 
 /** A command with the ID that its response will carry. */
@@ -109,5 +114,8 @@ export type Notice =
     }
   /** The member's copy of the visitor's keys. */
   | { readonly type: 'values'; readonly values: readonly (readonly [key: string, value: string])[] }
+  | ({ readonly type: 'replica' } & ReplicaState)
+  /** The outcome of a call to the store. A failed call is an outcome like any other, and no `error`. */
+  | { readonly type: 'result'; readonly id: number; readonly value?: unknown; readonly failure?: string }
   /** `id` is that of the request that failed, unless the member failed to start. */
   | { readonly type: 'error'; readonly id: number | undefined; readonly message: string }

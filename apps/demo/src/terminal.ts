@@ -7,11 +7,11 @@ import { inspect, stripVTControlCharacters, styleText } from 'node:util'
 import type { MemberStatus } from '@hearsay/node'
 import { printable } from '@hearsay/node/internal'
 import { type Action, Refusal } from './actions.ts'
-import type { ShownMember } from './cluster.ts'
 import { COLOUR_KEY, type Controller } from './controller.ts'
-import { duration } from './duration.ts'
 import type { LogLine } from './event-log.ts'
+import { hasEnded, type ShownMember } from './member-state.ts'
 import { describeSettings } from './output.ts'
+import type { StoreOperator } from './store/operator.ts'
 
 /** Options of {@link runInTerminal}. */
 export interface TerminalOptions {
@@ -42,14 +42,16 @@ export async function runInTerminal({ controller, page, input, output, hasColour
     up: () => choose(-1),
     down: () => choose(1),
     k: () => perform({ do: 'kill', member: selected }),
+    l: () => perform({ do: 'stop', member: selected }),
+    g: () => perform({ do: 'accept-loss' }),
     s: () => perform({ do: 'stall', member: selected }),
     v: () => perform(controller.nextColour(selected)),
     r: () => perform({ do: 'change-ring', member: selected }),
     p: () => perform({ do: 'split' }),
     h: () => perform({ do: 'heal' }),
     a: () => {
-      const killed = controller.cluster.members.find(({ condition }) => condition === 'killed')
-      perform(killed ? { do: 'restart', member: killed.name } : { do: 'add' })
+      const ended = controller.cluster.members.find(hasEnded)
+      perform(ended ? { do: 'restart', member: ended.name } : { do: 'add' })
     },
     q: quit,
     '^c': quit,
@@ -59,8 +61,9 @@ export async function runInTerminal({ controller, page, input, output, hasColour
     const { cluster, log, isAutomatic } = controller
     const { members, settings } = cluster
     const { columns, rows } = output
+    const store = describeStore(cluster.store)
     return frame(
-      { subtitle: describeSettings(settings), members, selected, page, lines: log.lines, isAutomatic },
+      { subtitle: describeSettings(settings), store, members, selected, page, lines: log.lines, isAutomatic },
       { columns, rows, hasColours },
     )
   }
@@ -75,9 +78,17 @@ export async function runInTerminal({ controller, page, input, output, hasColour
   screen.close()
 }
 
+function describeStore({ ledger, blockers }: StoreOperator): string {
+  if (blockers.length > 0) return `Press g to give up the data that the store waits for: ${blockers.join(', ')}`
+  const { acknowledged, lost, unreadable } = ledger.tally()
+  return `Store: ${acknowledged} writes acknowledged, ${lost} lost${unreadable > 0 ? `, ${unreadable} keys unreadable` : ''}`
+}
+
 /** The state that one frame displays. */
 export interface Scene {
   readonly subtitle?: string
+  /** One line on the replicated store. */
+  readonly store?: string
   readonly members: readonly ShownMember[]
   readonly selected: string | undefined
   readonly page: string | undefined
@@ -104,10 +115,10 @@ const signs: Readonly<Record<MemberStatus | 'unknown', readonly [Style, string]>
 }
 
 const keys = [
-  ['↑↓', 'select'],
   ['k', 'kill'],
+  ['l', 'leave'],
   ['s', 'stall'],
-  ['p', 'partition'],
+  ['p', 'split'],
   ['h', 'heal'],
   ['a', 'add'],
   ['v', 'value'],
@@ -132,7 +143,7 @@ export function frame(scene: Scene, { columns, rows, hasColours }: TerminalSize)
   const logRows = Math.max(1, rows - FIXED_ROWS - shown.length)
   const log = scene.lines
     .slice(-logRows)
-    .map(({ at, text }) => `${paint('dim', duration(at).padStart(9))}  ${printable(text)}`)
+    .map(({ at, text }) => `${paint('dim', new Date(at).toLocaleTimeString('en-GB'))}  ${printable(text)}`)
   const up = members.filter(({ condition }) => condition === 'running').length
   const help = keys.map(([key, does]) => `${paint('bold', key)} ${does}`).join('  ')
   return [
@@ -140,13 +151,15 @@ export function frame(scene: Scene, { columns, rows, hasColours }: TerminalSize)
     paint('dim', scene.subtitle ?? ''),
     paint(
       'dim',
-      `  ${'member'.padEnd(6)} ${'process'.padEnd(9)} ${'value'.padEnd(8)} status seen by the others${rest > 0 ? `   (${rest} more)` : ''}`,
+      `↕ ${'member'.padEnd(6)} ${'process'.padEnd(9)} ${'value'.padEnd(8)} status seen by the others${rest > 0 ? `   (${rest} more)` : ''}`,
     ),
     ...table,
     paint('dim', '─'.repeat(columns)),
     ...log,
     ...Array.from({ length: logRows - log.length }, () => ''),
-    scene.isAutomatic ? paint('dim', 'The demo kills and stalls members by itself, until you press a key.') : '',
+    scene.isAutomatic
+      ? paint('dim', 'The demo kills and stalls members by itself, until you press a key.')
+      : (scene.store ?? ''),
     help,
   ].map((line) => fit(line, columns))
 }
@@ -164,11 +177,11 @@ function row(
   const { name, condition, side } = member
   const value = member.values.get(COLOUR_KEY)
   const seen = all
-    .filter((other) => other.name !== name && other.condition !== 'killed' && other.condition !== 'starting')
+    .filter((other) => other.name !== name && !hasEnded(other) && other.condition !== 'starting')
     .map(({ statuses }) => paint(...signs[statuses.get(name) ?? 'unknown']))
   const state = `${condition}${side > 0 ? ` ${'◀▶'[side - 1]}` : ''}`.padEnd(10)
   const shownValue = isStyle(value) ? paint(value, value.padEnd(8)) : printable(value || '–').padEnd(8)
-  const text = `${name.padEnd(6)} ${condition === 'running' ? state : paint(condition === 'killed' ? 'red' : 'yellow', state)}${condition === 'killed' ? ' '.repeat(8) : shownValue} ${seen.join(all.length > 20 ? '' : ' ')}`
+  const text = `${name.padEnd(6)} ${condition === 'running' ? state : paint(condition === 'killed' ? 'red' : 'yellow', state)}${hasEnded(member) ? ' '.repeat(8) : shownValue} ${seen.join(all.length > 20 ? '' : ' ')}`
   return isSelected ? `${paint('bold', '▸')} ${text}` : `  ${text}`
 }
 

@@ -16,6 +16,7 @@ const launch: Launcher = ({ name }) => {
     next: answer,
     request: answer,
     end: answer,
+    store: { inspect: async () => undefined },
     send() {},
     onExit() {},
   })
@@ -62,7 +63,7 @@ it('logs that the sides are apart only when both have declared the other dead', 
 
 it.each([
   ['each side has declared', []],
-  ['its side has blue', [{ do: 'write', member: 'dan', key: 'colour', value: 'blue' }]],
+  ['its side has colour = blue', [{ do: 'write', member: 'dan', key: 'colour', value: 'blue' }]],
   ['has merged again', [{ do: 'heal' }]],
 ] as const)('does not log "%s" after the far side is killed', async (text, actions) => {
   const { perform, log } = await setUp()

@@ -4,9 +4,9 @@ import { stripVTControlCharacters } from 'node:util'
 import { memoryNetwork } from '@hearsay/transport'
 import { transportContract } from '@hearsay/transport/contract'
 import { describe, expect, it } from 'vitest'
-import type { ShownMember } from '../src/cluster.ts'
 import { cuttable } from '../src/cuttable-transport.ts'
 import { EventLog } from '../src/event-log.ts'
+import type { ShownMember } from '../src/member-state.ts'
 import { frame } from '../src/terminal.ts'
 
 const member = (name: string, fields: Partial<ShownMember> = {}): ShownMember => ({

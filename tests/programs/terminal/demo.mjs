@@ -45,7 +45,7 @@ const press = (key) => terminal.stdin.write(key)
 
 await see('five members see each other', /5 members.*\n(.*\n)*?(.*running.*● ● ● ●\n){5}/)
 press('v')
-await see('a value reaches all members', /all members have \w+ after/)
+await see('a value reaches all members', /\d\d:\d\d:\d\d +all members have colour = \w+ after/)
 press('k')
 await see('a killed member is found dead', /all members have declared ada dead after/)
 press('p')
@@ -122,7 +122,11 @@ shows('one push/pull repairs a member', /● ● ● ● ● ○ +finn's packets
 shows('the sides differ, and then merge', /● ● ● ○ ○ ○.*\n +○ ○ ○ ● ● ●.*(\n +● ● ● ● ● ●.*){2}/)
 shows('indirect pings bridge a broken link', /both are still alive: [1-9]\d* indirect pings/)
 shows('the default uses connections', /(has it over a connection.*\n.*){5}\n.*s in chapter 1, .*s by default/)
-check('its chapters are numbered in order', chapters.map((title) => title[0]).join('') === '1234567')
+shows(
+  'a store hands keys over, and loses none',
+  /takes over finn's copy of \w+.*\n +([1-9]\d*) of \1 acknowledged.* 0 are lost/,
+)
+check('its chapters are numbered in order', chapters.map((title) => title[0]).join('') === '12345678')
 check('it prints durations with units', /declared dan dead after [\d.]+ m?s/.test(tour.stdout))
 check('it prints no field names', !/\b[a-z]+[A-Z]\w*|undefined/.test(tour.stdout))
 console.log(`${passed} passed, ${failed} failed`)

@@ -1,13 +1,14 @@
 /** The state of the demo as the JSON that its page displays. */
 import type { MemberStatus } from '@hearsay/node'
 import type { Action } from '../actions.ts'
-import type { ShownMember } from '../cluster.ts'
 import type { Controller, EarlierSpread } from '../controller.ts'
 import type { LogLine } from '../event-log.ts'
+import { hasEnded, type ShownMember } from '../member-state.ts'
 import { now } from '../messages.ts'
 import { describeSettings } from '../output.ts'
 import type { Settings } from '../settings.ts'
 import type { Arrival, Spread } from '../spread.ts'
+import { type StoreJson, storeJson } from './store-state.ts'
 
 export interface MemberJson extends Pick<ShownMember, 'name' | 'condition' | 'side'> {
   /** The status of each member in this member's view. */
@@ -33,6 +34,7 @@ export interface DemoJson {
   readonly settings: Settings
   readonly settingsText: string
   readonly members: readonly MemberJson[]
+  readonly store: StoreJson
   readonly spread: SpreadJson | undefined
   readonly earlierSpreads: readonly EarlierSpread[]
   readonly lines: readonly LogLine[]
@@ -46,6 +48,7 @@ export function demoJson({ cluster, isAutomatic, upcoming, earlierSpreads, log }
     settings: cluster.settings,
     settingsText: describeSettings(cluster.settings),
     members: cluster.members.map(memberJson),
+    store: storeJson(cluster.store),
     spread: cluster.spread && spreadJson(cluster.spread),
     earlierSpreads,
     lines: log.lines,
@@ -53,7 +56,7 @@ export function demoJson({ cluster, isAutomatic, upcoming, earlierSpreads, log }
 }
 
 function memberJson({ name, condition, side, statuses, values, page }: ShownMember): MemberJson {
-  const pagePort = page === undefined || condition === 'killed' ? undefined : new URL(page).port
+  const pagePort = page === undefined || hasEnded({ condition }) ? undefined : new URL(page).port
   return { name, condition, side, statuses: Object.fromEntries(statuses), values: [...values], pagePort }
 }
 

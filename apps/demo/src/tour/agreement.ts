@@ -1,11 +1,12 @@
-/** The last chapter, which decides the exit status of the tour. */
+/** The last chapter, which compares the members' copies of the ring. */
 import type { MemberReport } from '../messages.ts'
 import { names, type TourCluster } from './tour-cluster.ts'
 
 export async function agreement(cluster: TourCluster): Promise<boolean> {
   const { printer } = cluster
-  printer.chapter('7. Do all members agree?', 'Each member reports its copy of the ring.')
-  const expectation: Expectation = { living: names.filter((name) => name !== 'dan'), killed: ['dan'] }
+  printer.chapter('8. Do all members agree?', 'Each member reports its copy of the ring.')
+  const killed = ['dan', 'finn']
+  const expectation: Expectation = { living: names.filter((name) => !killed.includes(name)), killed }
   await cluster.until((reports) => agrees(reports, expectation)).catch(() => {})
   const reports = await cluster.reports()
   for (const report of reports) {

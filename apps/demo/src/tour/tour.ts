@@ -1,4 +1,4 @@
-/** The tour: seven chapters that start clusters, change them, and print what the members report. */
+/** The tour: eight chapters that start clusters, change them, and print what the members report. */
 
 import { randomUUID } from 'node:crypto'
 import type { MemberProcess } from '../member-process.ts'
@@ -7,6 +7,7 @@ import type { Settings } from '../settings.ts'
 import { agreement } from './agreement.ts'
 import { failures, leaveAndReturn } from './membership.ts'
 import { directReplication, gossipRounds, missedGossip, partition } from './replication.ts'
+import { replicatedStore } from './store.ts'
 import { TourCluster } from './tour-cluster.ts'
 
 /** dskit's default gossip. Periodic push/pull is off, so that the chapters decide when an exchange happens. */
@@ -15,8 +16,8 @@ const gossipOnly: Settings = { replication: 'gossip', gossipIntervalMs: 200, gos
 /** The running cluster at the end of the tour. */
 export interface TourResult {
   readonly members: readonly MemberProcess[]
-  /** Whether all members have the same ring, and it is the expected one. */
-  readonly agreed: boolean
+  /** Whether the store has kept its writes, and all members have the expected ring. */
+  readonly hasPassed: boolean
   readonly page: string | undefined
 }
 
@@ -29,7 +30,9 @@ export async function runTour(printer: Printer, settings: Settings): Promise<Tou
   await failures(cluster)
   await directReplication(printer, settings, gossipMs)
   await leaveAndReturn(cluster)
+  const hasKeptWrites = await replicatedStore(cluster)
   const apiToken = randomUUID()
   const { report } = await cluster.member('ada').request({ do: 'serve-page', host: '127.0.0.1', apiToken })
-  return { members: cluster.members, agreed: await agreement(cluster), page: `${report.page}/?token=${apiToken}` }
+  const hasPassed = (await agreement(cluster)) && hasKeptWrites
+  return { members: cluster.members, hasPassed, page: `${report.page}/?token=${apiToken}` }
 }

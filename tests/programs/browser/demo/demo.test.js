@@ -90,6 +90,7 @@ it('splits the network, so that writes stay on their side until it heals', async
   await textsOf('#copies li').toContain('menu = soup on ada, bob')
   await button('Heal the network').click()
   await textsOf('#copies li').toContain('menu = <b>pie</b> on ada, bob, cleo')
+  await textOf('#events').toMatch(/\d\d:\d\d:\d\dits side has menu = soup after/)
   expect(await fromMember('bob', 'kv/demo%2Fvalues%2Fmenu')).toMatchObject({ value: '<b>pie</b>' })
 })
 

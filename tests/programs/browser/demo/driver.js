@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { stripVTControlCharacters } from 'node:util'
 import { root } from '@hearsay/bootstrap/checkout.mjs'
 
-export const DESKTOP = { viewport: { width: 1280, height: 900 } }
+export const DESKTOP = { viewport: { width: 1280, height: 800 } }
 export const PHONE = { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true }
 
 export async function startDemo(flags) {

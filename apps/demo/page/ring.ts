@@ -1,0 +1,54 @@
+/** The store's ring: the live page's diagram with a dot for each key, and each member's share. */
+import { percent } from '@hearsay/admin/page/format.ts'
+import { ringDrawing, type Segment, segments } from '@hearsay/admin/page/ring-drawing.ts'
+import type { DemoJson } from '../src/page/state.ts'
+import type { KeyJson } from '../src/page/store-state.ts'
+import { byId, element, keeper, mark, say, shape } from './dom.ts'
+
+/** Distance of the keys' dots from the centre, in the units of the diagram's `viewBox`. */
+const DOT_RADIUS = 105
+
+/** Returns the CSS classes of a member's colour. Each name has its own initial, so a member keeps its colour. */
+export function colourOf(name: string): string {
+  const index = name.charCodeAt(0) - 'a'.charCodeAt(0)
+  return `hue${index % 6} tone${Math.floor(index / 6) % 3}`
+}
+
+export const hasMoved = ({ from, to }: KeyJson): boolean => from.length + to.length > 0
+
+const showShares = keeper<Segment, HTMLElement>(byId('shares'), {
+  key: ({ id }) => id,
+  make: ({ id, colour }) =>
+    element('li', { 'data-member': id }, element('i', { class: colour }), `${id} `, element('span')),
+  update(row, { ownership, condition, tone }) {
+    say(row.lastElementChild!, { alive: percent(ownership), suspect: condition, dead: 'down' }[tone])
+    mark(row.lastElementChild!, 'class', tone === 'alive' ? 'quiet' : `state ${tone}`)
+  },
+})
+
+const showDots = keeper<KeyJson, SVGElement>(byId('ring-keys'), {
+  key: ({ key }) => key,
+  make({ key, position }) {
+    const dot = shape('circle', { cy: -DOT_RADIUS, r: 3.5, transform: `rotate(${360 * position})` })
+    dot.appendChild(shape('title', {})).append(key)
+    return dot
+  },
+  update: (dot, key) => dot.classList.toggle('moved', hasMoved(key)),
+})
+
+let drawn = ''
+
+export function showRing({ store: { ring, keys } }: DemoJson): void {
+  showDots(keys)
+  if (drawn === JSON.stringify(ring ?? null)) return
+  drawn = JSON.stringify(ring ?? null)
+  // With `handover`, a member keeps its ranges until a move has given them to others, even if it is dead.
+  const all = (ring ? segments(ring.picture, new Map()) : []).map(
+    (segment): Segment => ({ ...segment, ownership: segment.covered, colour: colourOf(segment.id) }),
+  )
+  byId('ring-drawing').replaceChildren(...ringDrawing(all, ring?.picture.arcs ?? []))
+  showShares(all)
+  say(byId('ring-count'), String(all.length))
+  say(byId('ring-noun'), all.length === 1 ? 'member' : 'members')
+  say(byId('shares-title'), ring ? `Shares, as ${ring.member} sees them` : 'Shares')
+}

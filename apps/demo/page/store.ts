@@ -1,0 +1,79 @@
+/** The replicated store: its checked counts, what the latest change has moved, and where each key is. */
+import { count, counted } from '@hearsay/admin/page/format.ts'
+import type { DemoJson } from '../src/page/state.ts'
+import type { KeyJson, StoreJson } from '../src/page/store-state.ts'
+import { perform } from './client.ts'
+import { byId, element, keeper, mark, onPress, say } from './dom.ts'
+import { colourOf, hasMoved } from './ring.ts'
+
+const list = new Intl.ListFormat('en-GB')
+
+onPress(byId('accept-loss'), () => perform({ do: 'accept-loss' }))
+
+const showKeys = keeper<KeyJson, HTMLElement>(byId('store-keys'), {
+  key: ({ key }) => key,
+  make: ({ key }) =>
+    element(
+      'li',
+      { 'data-key': key },
+      element('span', { class: 'key' }, key),
+      element('span', { class: 'holders', role: 'img' }),
+      element('span', { class: 'fate' }),
+    ),
+  update(row, key) {
+    const [, holders, fate] = row.children
+    const label = `on ${key.holders.join(', ') || 'no member'}`
+    if (holders!.ariaLabel !== label)
+      holders!.replaceChildren(
+        ...key.holders.map((name) => element('i', { class: colourOf(name), title: name }, name[0]!)),
+      )
+    mark(holders!, 'aria-label', label)
+    say(fate!, fateOf(key))
+    mark(row, 'class', key.lost > 0 ? 'lost' : key.unreadable > 0 ? 'unreadable' : hasMoved(key) ? 'moved' : '')
+  },
+})
+
+export function showStore({ store, members }: DemoJson): void {
+  for (const name of ['acknowledged', 'readBack', 'lost', 'failed'] as const) say(byId(name), count(store[name]))
+  mark(byId('lost'), 'class', store.lost > 0 ? 'dead' : store.unreadable > 0 ? 'suspect' : 'alive')
+  say(byId('lost-label'), store.unreadable > 0 ? 'lost, as far as known' : 'lost')
+  say(byId('store-change'), changeOf(store))
+  const isSplit = members.some(({ side }) => side > 0)
+  const trouble = troubleOf(store, isSplit)
+  say(byId('store-trouble'), trouble)
+  byId('store-notice').hidden = trouble === ''
+  byId('accept-loss').hidden = store.blockers.length === 0 || isSplit
+  showKeys(store.keys)
+}
+
+function fateOf({ holders, from, to, lost, unreadable }: KeyJson): string {
+  if (lost > 0) return `${counted(lost, 'write')} lost`
+  if (unreadable > 0) return holders.length > 0 ? 'no quorum' : 'no copy left'
+  if (to.length === 0) return from.length > 0 ? `was on ${from.join(', ')}` : ''
+  return `${from.join(', ')} → ${to.join(', ')}`.trim()
+}
+
+function changeOf({ isStarted, change, move, keys }: StoreJson): string {
+  if (!isStarted) return 'The members are founding the ring …'
+  if (!change) return 'Kill, stop or add a member to see which keys move.'
+  const causes = [...new Set(change.causes.map(([, cause]) => cause))].map((cause) => {
+    const names = change.causes.flatMap(([name, each]) => (each === cause ? name : []))
+    return `${list.format(names)} ${names.length === 1 ? 'was' : 'were'} ${cause}`
+  })
+  const moved = keys.filter(({ to }) => to.length > 0).length
+  const short = keys.filter(({ from, to }) => from.length > to.length).length
+  const lacking = short > 0 ? `${counted(short, 'key')} ${short === 1 ? 'has' : 'have'} fewer copies` : undefined
+  if (change.isMoving) return `${causes.join(', ')}: ${lacking ?? move ?? 'a handover is next'} …`
+  const result = moved > 0 ? `${moved} of ${keys.length} keys moved` : 'no key moved'
+  return `${causes.join(', ')}: ${result}${lacking ? `, and ${lacking}` : ''}.`
+}
+
+/** Says why the store cannot serve or move keys, and what helps. */
+function troubleOf({ isStarted, ring, blockers, unreadable }: StoreJson, isSplit: boolean): string {
+  if (isStarted && !ring) return 'No member is running, so no write can be checked. Restart two, which is a quorum.'
+  const reads = unreadable > 0 ? `No quorum for ${counted(unreadable, 'key')}: reads and writes fail. ` : ''
+  if (isSplit && (reads !== '' || blockers.length > 0)) return `${reads}Heal the network.`
+  if (blockers.length > 0)
+    return `${reads}The handover waits for ${list.format(blockers)}, whose data was only in memory. Going on may lose writes.`
+  return reads !== '' && ring!.picture.instances.length < 2 ? `${reads}Add or restart a member.` : reads
+}

@@ -1,0 +1,40 @@
+/**
+ * The contract between the demo and the replicated store in its members. The store keeps a set of write numbers for
+ * each key. No write replaces another, so every acknowledged write can be read back.
+ */
+import type { RingPictureJson } from '@hearsay/admin/internal'
+import type { MoveStatus } from '@hearsay/node'
+
+/** The keys that the demo writes. They are few enough to be shown on one screen. */
+export const storeKeys: readonly string[] =
+  'apple bean cherry date fig grape kale kiwi leek lemon lime mango melon nut olive onion pea pear plum yam'.split(' ')
+
+/** One write to the store. */
+export interface Item {
+  readonly key: string
+  readonly write: number
+}
+
+/** The store's ring as one member sees it. */
+export interface RingState {
+  readonly picture: RingPictureJson
+  readonly status: MoveStatus | undefined
+}
+
+/** What the demo can ask any member to do with the store. */
+export interface StoreClient {
+  /** Resolves when a quorum of the key's replicas has the write. */
+  write(item: Item): Promise<void>
+  /** Resolves with the writes that a quorum of the key's replicas has between them. */
+  read(key: string): Promise<readonly number[]>
+  /** Resolves when the instance's keys have their copies again. */
+  forget(request: { readonly id: string; readonly acceptLoss: boolean }): Promise<void>
+  inspect(): Promise<RingState>
+}
+
+/** The state of one member's replica. */
+export interface ReplicaState {
+  /** Whether the member's `join` has resolved, so that it has its data. */
+  readonly isJoined: boolean
+  readonly keys: readonly string[]
+}

@@ -1,0 +1,49 @@
+/** The chapter on the replicated store. */
+import { Ledger } from '../store/ledger.ts'
+import { type Holder, Movement } from '../store/movement.ts'
+import { storeKeys } from '../store/protocol.ts'
+import type { TourCluster } from './tour-cluster.ts'
+
+/** Kills finn. Resolves with whether every write was acknowledged, and then read back. */
+export async function replicatedStore(cluster: TourCluster): Promise<boolean> {
+  const { printer, members } = cluster
+  const show = (what: string): void => printer.event({ chapter: 'store', what })
+  printer.chapter(
+    '7. A replicated store survives a crash',
+    'A ring assigns each key to three members. When one is gone, the others hand its keys over.',
+  )
+  const holders = await Promise.all(
+    members.map(async (member): Promise<Holder> => {
+      member.send({ do: 'join-store' })
+      const holder = { name: member.name, replica: await member.next('replica', (each) => each.isJoined) }
+      member.on('replica', (replica) => Object.assign(holder, { replica }))
+      return holder
+    }),
+  )
+  const [ledger, client] = [new Ledger(), cluster.member('ada').store]
+  const writeAll = (): Promise<unknown> => Promise.all(storeKeys.map((key) => ledger.write(client, key)))
+  await writeAll()
+  // A write is acknowledged before its third replica has it.
+  await cluster.until(() => holders.flatMap(({ replica }) => replica.keys).length >= 3 * ledger.tally().acknowledged)
+  show(`${members.length} members acknowledge writes to ${ledger.tally().acknowledged} keys`)
+
+  const movement = new Movement(holders)
+  const dead = cluster.member('ada').next('member', ({ event, name }) => event === 'fail' && name === 'finn')
+  await cluster.remove('finn').end('SIGKILL')
+  await writeAll()
+  show(`finn is killed, and ${ledger.failedCount} of the next ${storeKeys.length} writes fail`)
+  await dead
+  await client.forget({ id: 'finn', acceptLoss: false })
+  // A member responds after the notices that it has already sent.
+  await cluster.reports()
+  const survivors = holders.filter(({ name }) => name !== 'finn')
+  for (const { name } of survivors) {
+    const keys = storeKeys.filter((key) => movement.of(key, survivors).to.includes(name))
+    if (keys.length > 0) show(`${name} takes over finn's copy of ${keys.join(', ')}`)
+  }
+
+  await Promise.all(storeKeys.map((key) => ledger.check(client, key)))
+  const { acknowledged, readBack, lost } = ledger.tally()
+  show(`${readBack} of ${acknowledged} acknowledged writes are read back, and ${lost} are lost`)
+  return acknowledged > 0 && readBack === acknowledged
+}
