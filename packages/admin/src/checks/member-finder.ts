@@ -1,10 +1,10 @@
 /** Infers which member runs a ring instance, because dskit's entries do not record it. */
 import type { InstanceView } from '@hearsay/ring'
-import { markOfMember, routingMarkOf, showsHearsay } from '@hearsay/ring/internal'
 import { runsHearsay, stableName } from '@hearsay/runtime/internal'
 import { hostOf } from './components.ts'
 import type { MemberFacts, RingFacts } from './facts.ts'
 import { groupBy } from './findings.ts'
+import { mayRun } from './member-marks.ts'
 
 /** The longest heartbeat timeout in Grafana's Helm charts and jsonnet. */
 const LONGEST_TIMEOUT_MS = 600_000
@@ -30,12 +30,6 @@ export function memberFinder({ view }: Pick<RingFacts, 'view'>, members: readonl
     const isOnlyPair = onHost.length === 1 && instancesByHost.get(hostOf(address))?.length === 1
     return onHost.find((member) => member.address === address || (isOnlyPair && mayRun(member, instance)))?.name
   }
-}
-
-function mayRun(member: MemberFacts, instance: InstanceView): boolean {
-  const mark = routingMarkOf(instance)
-  if (mark !== undefined) return mark === markOfMember(member)
-  return runsHearsay(member.incarnation) === showsHearsay(instance.versions)
 }
 
 /**
