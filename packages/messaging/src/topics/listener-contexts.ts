@@ -8,6 +8,8 @@ import { type Detached, detached, detachedWith } from '@hearsay/runtime/internal
 /** The subscription whose listener calls `publish`. */
 export interface Origin {
   readonly topic: string
+  /** The listener's context, once it has had a delivery. Creating one costs more than delivering a message. */
+  context: Detached | undefined
   /** Called when such a call begins to wait for a paused topic. */
   waitBegan(): void
 }
@@ -19,8 +21,6 @@ export interface Origin {
 const storage = new AsyncLocalStorage<{ readonly owner: ListenerContexts; readonly origin: Origin }>()
 
 export class ListenerContexts {
-  /** The context of each subscription that has had a delivery. Creating one costs more than delivering a message. */
-  readonly #cached = new WeakMap<Origin, Detached>()
   /**
    * Whether the node has published. Until then, listeners run in an empty context, which avoids the cost of
    * `AsyncLocalStorage`.
@@ -35,11 +35,7 @@ export class ListenerContexts {
 
   of(origin: Origin): Detached {
     if (!this.isPublishing) return detached
-    let context = this.#cached.get(origin)
-    if (context === undefined) {
-      context = detachedWith(storage, { owner: this, origin })
-      this.#cached.set(origin, context)
-    }
-    return context
+    origin.context ??= detachedWith(storage, { owner: this, origin })
+    return origin.context
   }
 }

@@ -3,6 +3,7 @@
  * is busy.
  */
 import {
+  type Detached,
   Fifo,
   guarded,
   isThenable,
@@ -124,6 +125,7 @@ export class Subscriber implements Watched, PausingQueue, Origin {
   readonly topic: string
   /** Whether the listener has finished no call for a long time. Publishers do not wait for a stalled listener. */
   isStalled = false
+  context: Detached | undefined
   readonly #host: SubscriberHost
   readonly #listener: TopicListener
   readonly #schema: StandardSchema | undefined
