@@ -10,8 +10,9 @@ export const { invalidCall, assertOptionsObject, assertKnownOptions } = argument
 /** Throws for the first value that fails its check. Values without a check, and those that are not set, are skipped. */
 export function assertValues(call: string, values: object, checks: Readonly<Record<string, Check>>): void {
   const problems = new OptionProblems()
-  for (const [name, check] of Object.entries(checks)) {
-    const value: unknown = Reflect.get(Object(values), name)
+  for (const name in checks) {
+    const check = checks[name]!
+    const value: unknown = Object(values)[name]
     if ((value !== undefined && value !== null) || check.isRequired) check(problems, value, name)
   }
   const [first] = problems.all

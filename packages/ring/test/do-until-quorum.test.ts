@@ -36,6 +36,12 @@ interface Answer {
   readonly deaf?: boolean
 }
 
+it('gives each call a context that keeps its signal when it is spread', async () => {
+  const copies: CallContext[] = []
+  await doUntilQuorum({ replicas: alike(0, 'a1'), call: (_, context) => copies.push({ ...context }) })
+  expect(copies).toMatchObject([{ replicaCount: 1, signal: { aborted: true, reason: { code: 'RESULT_NOT_NEEDED' } } }])
+})
+
 /** Simulated instances on virtual time, with an event log. */
 class Replies {
   readonly system = new VirtualSystem()

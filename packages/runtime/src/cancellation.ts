@@ -9,6 +9,47 @@ export function droppable<T>(promise: Promise<T>): Promise<T> {
   return promise
 }
 
+/**
+ * The reason with which a call that has settled cancels its surplus requests. They resolve with it, because an error
+ * that nobody sees would cost more than the request.
+ */
+export const NOT_NEEDED: unique symbol = Symbol('the response is no longer needed')
+
+/** Cancels the requests of one call. Creating an `AbortSignal` and listening to it costs more than a request. */
+export class Cancellation {
+  aborted = false
+  reason: unknown
+  readonly #callbacks: ((() => void) | undefined)[] = []
+  #controller: AbortController | undefined
+
+  /** A signal that follows this object, for code that needs a real one. Its reason is never {@link NOT_NEEDED}. */
+  get signal(): AbortSignal {
+    this.#controller ??= new AbortController()
+    if (this.aborted) this.#abortSignal()
+    return this.#controller.signal
+  }
+
+  abort(reason: unknown): void {
+    if (this.aborted) return
+    this.aborted = true
+    this.reason = reason
+    for (const callback of this.#callbacks) callback?.()
+    this.#abortSignal()
+  }
+
+  /** See {@link whenAborted}. */
+  listen(callback: () => void): () => void {
+    const index = this.#callbacks.push(callback) - 1
+    return () => {
+      this.#callbacks[index] = undefined
+    }
+  }
+
+  #abortSignal(): void {
+    this.#controller?.abort(this.reason === NOT_NEEDED ? NOT_NEEDED.description : this.reason)
+  }
+}
+
 /** The callbacks of each signal. They share one listener, since Node.js warns when a signal has more than ten. */
 const callbacksOf = new WeakMap<AbortSignal, Set<() => void>>()
 
@@ -16,7 +57,8 @@ const callbacksOf = new WeakMap<AbortSignal, Set<() => void>>()
  * Calls `callback` when `signal` aborts; the signal must not be aborted yet. Returns a function that removes the
  * callback.
  */
-export function whenAborted(signal: AbortSignal, callback: () => void): () => void {
+export function whenAborted(signal: AbortSignal | Cancellation, callback: () => void): () => void {
+  if (signal instanceof Cancellation) return signal.listen(callback)
   const callbacks = callbacksOf.get(signal) ?? new Set()
   if (callbacks.size === 0) {
     callbacksOf.set(signal, callbacks)

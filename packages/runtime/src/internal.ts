@@ -5,7 +5,16 @@ export * from './arguments.ts'
 export * from './async-context.ts'
 export * from './async-stack.ts'
 export * from './callbacks.ts'
-export { cancellable, droppable, droppableFailure, droppableIf, unlessAborted, whenAborted } from './cancellation.ts'
+export {
+  Cancellation,
+  cancellable,
+  droppable,
+  droppableFailure,
+  droppableIf,
+  NOT_NEEDED,
+  unlessAborted,
+  whenAborted,
+} from './cancellation.ts'
 export * from './certificate-trust.ts'
 export { asNode } from './composed-member.ts'
 export * from './copies.ts'

@@ -27,6 +27,7 @@ import {
   isStreamDefinition,
   isThenable,
   must,
+  NOT_NEEDED,
   type NodeActivity,
   type RequestDefinition,
   type StandardSchema,
@@ -34,7 +35,7 @@ import {
   shown,
 } from '@hearsay/runtime/internal'
 import { Announcements } from '../announcements/announcements.ts'
-import { assertValidRequestName, tooLarge } from '../calls/call-errors.ts'
+import { assertValidRequestName, notNeeded, tooLarge } from '../calls/call-errors.ts'
 import type {
   Abortable,
   BroadcastResult,
@@ -69,6 +70,8 @@ import { Topics } from '../topics/topics.ts'
 import { BODY_TOO_LARGE, type Body, CapturedBody, decodeBody, encodePooledBody, isBytes } from '../wire/bodies.ts'
 import { Format, MAX_BODY_BYTES, type RingKey } from '../wire/frames.ts'
 import type { ReceivedMessages } from '../wire/received-messages.ts'
+import { type RequestHeaders, requestHeaders } from '../wire/request-headers.ts'
+import { InstanceHeaders } from '../wire/ring-target.ts'
 import { serveActivity } from './activity.ts'
 import { discardAnswer, encodeAnswer } from './answers.ts'
 import { BodyValidation } from './body-validation.ts'
@@ -79,7 +82,7 @@ import type { BroadcastOptions, GossipOptions, MessagingMethods, SendOptions } f
 import { assertValidArguments, type MessagingOptions, type NodeRole } from './messaging-options.ts'
 import { afterMessages, deliverToListeners, isBehind } from './node-message.ts'
 import { type NodeMethods, nodeMethods } from './node-methods.ts'
-import { assertStillOwner, type OwnsTarget, type RequestOwner, ringRequests, withRingKey } from './ring-requests.ts'
+import { assertStillOwner, type OwnsTarget, ownerRequests, type RequestOwner, withRingKey } from './ring-requests.ts'
 import { bindRpc, nameOf, type Rpc } from './rpc.ts'
 import { leaveSteps } from './shutdown.ts'
 import { type StoreConnections, storeConnections } from './store-peers.ts'
@@ -262,15 +265,25 @@ export class Messaging implements MessagingMethods {
   connectRings(ownsKey: OwnsTarget, handling?: MessagingCore['handling']): RequestOwner {
     this.#core.ownsKey = ownsKey
     if (handling) this.#core.handling = handling
-    return ringRequests(this.#memberlist, (member, name, body, options, key) =>
+    const instanceHeaders = new InstanceHeaders(this.#memberlist.name)
+    const requestOwner = ownerRequests(this.#memberlist, (member, name, body, options, key) =>
       this.call(member, name, body, options, undefined, key),
     )
+    return (member, name, body, options, target) => {
+      if (!('instance' in target)) return requestOwner(member, name, body, options, target)
+      // The ring has checked the name and the options, once for all replicas.
+      try {
+        return this.#ask(member, name, body, instanceHeaders.of(target, options.headers), options)
+      } catch (mistake) {
+        return Promise.reject(mistake)
+      }
+    }
   }
 
   /** @internal Called by `MemberRings`. Returns the function that opens a stream to a key's owner. */
-  connectRingStreams(watchKey: Streams['watchKey']): RequestOwner {
+  connectRingStreams(watchKey: Streams['watchKey']): RequestOwner<RingKey> {
     this.#streams.watchKey = watchKey
-    return ringRequests(this.#memberlist, (member, name, key, options, ringKey) =>
+    return ownerRequests(this.#memberlist, (member, name, key, options, ringKey) =>
       this.#openStream(member, name, options, { key: key as StreamTarget['key'], ringKey }),
     )
   }
@@ -474,15 +487,27 @@ export class Messaging implements MessagingMethods {
     try {
       this.#assertValidCall(to, options, requestChecks)
       assertValidRequestName(name)
-      const encoded = body instanceof CapturedBody ? body.encoded : encodePooledBody(body)
-      const asking = new PendingRequest<Answer>(to, this.#failed, definition)
-      const outgoing = OutgoingCall.start(to, name, encoded, options?.headers, this.#core)
-      asking.span = outgoing?.span
-      this.#core.ask(to, name, withRingKey(outgoing?.body ?? encoded, ringKey), options, asking)
-      return asking.promise
+      return this.#ask(to, name, body, requestHeaders(options?.headers), options, definition, ringKey)
     } catch (mistake) {
       return Promise.reject(mistake)
     }
+  }
+
+  #ask<Answer>(
+    to: string,
+    name: string,
+    body: unknown,
+    headers: RequestHeaders | undefined,
+    options: RequestOptions | undefined,
+    definition?: RequestDefinition,
+    ringKey?: RingKey,
+  ): Promise<Answer> {
+    const encoded = body instanceof CapturedBody ? body.encoded : encodePooledBody(body)
+    const asking = new PendingRequest<Answer>(to, this.#failed, definition)
+    const outgoing = OutgoingCall.start(to, name, encoded, headers, this.#core)
+    asking.span = outgoing?.span
+    this.#core.ask(to, name, withRingKey(outgoing?.body ?? encoded, ringKey), options, asking)
+    return asking.promise
   }
 
   notify(
@@ -499,7 +524,7 @@ export class Messaging implements MessagingMethods {
       const signal = options?.signal
       const retains = options?.retain === true
       if (retains) this.#announcements.notified(to)
-      const outgoing = OutgoingCall.start(to, name, encoded, options?.headers, this.#core)
+      const outgoing = OutgoingCall.start(to, name, encoded, requestHeaders(options?.headers), this.#core)
       const batched = signal || outgoing ? undefined : this.#core.addNotificationToBatch(to, name, encoded, retains)
       if (batched) return batched
       const sending = retains ? new PendingRetainedSend(to, this.#failed) : new PendingSend(to, this.#failed)
@@ -735,6 +760,7 @@ class PendingRequest<Answer> extends Pending<Answer> implements Caller {
   }
 
   failed(error: MessagingError): void {
+    if (error === notNeeded) return this.#succeed(NOT_NEEDED)
     this.span?.fail(error)
     this.#failed(this, error)
   }

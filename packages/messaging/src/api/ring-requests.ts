@@ -7,8 +7,7 @@ import type { Answering, RequestBody } from '../calls/handlers.ts'
 import { MessagingError } from '../errors.ts'
 import type { MessagingHost } from '../sessions/host.ts'
 import { MAX_EXCLUDED_ZONES, type RingKey } from '../wire/frames.ts'
-import { noHeaders } from '../wire/headers.ts'
-import { type RingTarget, withInstance } from '../wire/ring-target.ts'
+import type { RingTarget } from '../wire/ring-target.ts'
 
 /** Whether this member owns a key, or runs an instance. */
 export type OwnsTarget = (target: RingTarget) => boolean
@@ -28,14 +27,10 @@ export function withRingKey(body: RequestBody, ringKey: RingKey | undefined): Re
   return { format: body.format, bytes: body.bytes, headers: body.headers, ringKey }
 }
 
-/** Returns the function with which rings send their requests. */
-export const ringRequests =
-  (host: MessagingHost, request: RequestOwner<RingKey | undefined>): RequestOwner =>
+/** Returns the function with which rings send their requests for a key. */
+export const ownerRequests =
+  (host: MessagingHost, request: RequestOwner<RingKey>): RequestOwner<RingKey> =>
   (member, name, body, options, target) => {
-    if ('instance' in target) {
-      const { headers = noHeaders } = options
-      return request(member, name, body, { ...options, headers: withInstance(headers, host.name, target) }, undefined)
-    }
     // A request for a key fails fast for a suspect. A connection to a crashed host stays open, and a request sent on it
     // could not be retried on the next owner.
     if (host.member?.(member)?.status !== 'suspect') return request(member, name, body, options, target)

@@ -1,6 +1,7 @@
 /** The ring instance that a request is meant for. It travels as a header. */
 import type { RingKey } from './frames.ts'
-import type { MessageHeaders } from './headers.ts'
+import { type MessageHeaders, noHeaders } from './headers.ts'
+import { type RequestHeaders, requestHeaders } from './request-headers.ts'
 
 /** An instance of a hash ring. A request that names one is handled only by the member that runs it. */
 export interface RingInstance {
@@ -17,19 +18,48 @@ export type RingTarget = RingKey | RingInstance
 const HEADER = 'hearsay-instance'
 const TERMS_HEADER = 'hearsay-terms'
 
-/**
- * Adds the header `RING/CALLER/INSTANCE`. The caller's name keeps it from applying to a further request, if a handler
- * forwards the headers that it received.
- */
-export const withInstance = (
-  headers: MessageHeaders,
-  from: string,
-  { ring, instance, terms }: RingInstance,
-): MessageHeaders =>
-  // Other values are left for the request to reject.
-  Object.prototype.toString.call(headers) === '[object Object]'
-    ? { ...headers, [HEADER]: `${ring}/${from}/${instance}`, ...(terms !== undefined && { [TERMS_HEADER]: terms }) }
-    : headers
+/** Maximum number of ring instances for which a member keeps the encoded headers of its requests. */
+export const MAX_ADDRESSED_INSTANCES = 1024
+/** The combinations of a ring and terms that are kept for one instance id. */
+const TARGETS_PER_INSTANCE = 4
+
+/** Encodes the headers of one member's requests to instances. That costs more than a request, so it keeps them. */
+export class InstanceHeaders {
+  readonly #from: string
+  /** By instance id, the latest first. */
+  readonly #known = new Map<string, readonly { readonly target: RingInstance; readonly headers: RequestHeaders }[]>()
+
+  constructor(from: string) {
+    this.#from = from
+  }
+
+  /** Returns the application's headers and those that name the instance. Throws for invalid headers. */
+  of(target: RingInstance, own: MessageHeaders | undefined): RequestHeaders {
+    if (own !== undefined) return this.#encode(target, own)
+    const known = this.#known.get(target.instance) ?? []
+    for (const each of known)
+      if (each.target.ring === target.ring && each.target.terms === target.terms) return each.headers
+    const { values, bytes } = this.#encode(target, noHeaders)
+    // A view would keep a whole pooled buffer in memory.
+    const headers = { values, bytes: new Uint8Array(bytes) }
+    if (this.#known.size >= MAX_ADDRESSED_INSTANCES && known.length === 0) this.#known.clear()
+    this.#known.set(target.instance, [{ target, headers }, ...known.slice(0, TARGETS_PER_INSTANCE - 1)])
+    return headers
+  }
+
+  /**
+   * Adds the header `RING/CALLER/INSTANCE`. The caller's name keeps it from applying to a further request, if a handler
+   * forwards the headers that it received.
+   */
+  #encode({ ring, instance, terms }: RingInstance, own: MessageHeaders): RequestHeaders {
+    const added = {
+      [HEADER]: `${ring}/${this.#from}/${instance}`,
+      ...(terms !== undefined && { [TERMS_HEADER]: terms }),
+    }
+    // Other values are left for the encoder to reject.
+    return requestHeaders(Object.prototype.toString.call(own) === '[object Object]' ? { ...own, ...added } : own)!
+  }
+}
 
 /** Separates the instance from the application's headers. Returns `undefined` if the caller has named none. */
 export function splitInstance(
@@ -41,6 +71,12 @@ export function splitInstance(
   const ring = Number.parseInt(value, 10)
   const prefix = `${ring}/${from}/`
   if (!value.startsWith(prefix)) return undefined
-  const { [HEADER]: _, [TERMS_HEADER]: terms, ...others } = received
-  return { target: { ring, instance: value.slice(prefix.length), terms }, headers: Object.setPrototypeOf(others, null) }
+  let others: Record<string, string> | undefined
+  for (const name in received)
+    if (name !== HEADER && name !== TERMS_HEADER) {
+      others ??= Object.create(null) as Record<string, string>
+      others[name] = received[name]!
+    }
+  const target = { ring, instance: value.slice(prefix.length), terms: received[TERMS_HEADER] }
+  return { target, headers: others ?? noHeaders }
 }

@@ -581,10 +581,10 @@ export class Ring {
 
   /** Returns the typed methods that send a request from `defineRequest` to a key's owner or to replicas. */
   rpc<Definition extends RequestDefinition>(definition: Definition): RingRpc<Definition> {
-    return {
-      ...this.#replicaRpc(definition, undefined),
-      request: (key, ...[body, options = {}]) => this.#requestOwner(key, definition.name, body, options, definition),
-    }
+    const { quorum, batch, all, instance } = this.#replicaRpc(definition, undefined)
+    const request: RingRpc<Definition>['request'] = (key, ...[body, options = {}]) =>
+      this.#requestOwner(key, definition.name, body, options, definition)
+    return { quorum, batch, all, instance, request }
   }
 
   /** Returns the method that opens a stream from `defineStream` to a key's owner. */
@@ -618,9 +618,11 @@ export class Ring {
     }
     const { handover } = this.#handles
     const placed = (): PlacedCalls | undefined => {
-      if (!this.#options.isDefined || !handover?.moves().isPlaced(this.view())) return undefined
+      if (!this.#options.isDefined || !handover) return undefined
+      const view = this.view()
+      if (!handover.moves().isPlaced(view)) return undefined
       this.#assertOpen()
-      this.#survey.assertHoldersAgree(this.view())
+      this.#survey.assertHoldersAgree(view)
       if (shard === undefined) return handover
       throw invalidCall(
         'shard.rpc()',

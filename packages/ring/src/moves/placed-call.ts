@@ -3,7 +3,7 @@
  * refuses it, the side that is behind catches up, and the call continues with the responses that it has.
  */
 import type { Disarm } from '@hearsay/runtime'
-import { codeOf, messageOf, shown, whenAborted } from '@hearsay/runtime/internal'
+import { codeOf, messageOf, shown } from '@hearsay/runtime/internal'
 import { type ReplicaFailure, RingError } from '../errors.ts'
 import { isMistake } from '../options/ask-instance.ts'
 import type { PlacedRequest, PlacedResponse } from '../requests/placed.ts'
@@ -24,19 +24,80 @@ const MIN_PAUSE_MS = 2
 /** Maximum number of instances in an error message. */
 const MAX_NAMED = 10
 
-/** What has become of one item at one instance. `stopped` is tried again, and `failed` may have run. */
+/** What has become of a request. `stopped` is tried again, and `failed` may have run. */
 type Outcome = 'sent' | 'stopped' | 'failed' | { readonly epoch: number }
+
+type Settlers = Pick<PromiseWithResolvers<PlacedResponse[]>, 'resolve' | 'reject'>
+
+/** One request to one instance. */
+interface Attempt {
+  /** The ascending indexes of the items for which the outcome holds. A call without keys has the one item 0. */
+  items: number[]
+  outcome: Outcome
+  /** Whether the instance is losing one of the items in a move. */
+  isOutgoing: boolean
+}
+
+/** What a call knows of one instance. */
+class Callee {
+  // Invariant: no item is in two attempts.
+  readonly id: string
+  attempts: Attempt[] = []
+  /** The request that the current pass is filling. */
+  unsent: Attempt | undefined
+  /** The member that runs the instance, as it was looked up in the pass `routedIn`. */
+  member: string | undefined
+  routedIn = 0
+  hasAnswered = false
+  answer: unknown
+
+  constructor(id: string) {
+    this.id = id
+  }
+
+  outcomeOf(item: number): Outcome | undefined {
+    for (const { items, outcome } of this.attempts) if (includesSorted(items, item)) return outcome
+    return undefined
+  }
+
+  /** Records the unsent request as sent, and returns it. */
+  begin(): Attempt {
+    const attempt = this.unsent!
+    this.unsent = undefined
+    this.attempts = [...this.attempts, attempt]
+    return attempt
+  }
+
+  /** Forgets some attempts, so that their items are sent again. */
+  forget(isForgotten: (attempt: Attempt) => boolean): void {
+    this.attempts = this.attempts.filter((attempt) => !isForgotten(attempt))
+  }
+}
+
+const newCallee = (id: string): Callee => new Callee(id)
+const isStopped = ({ outcome }: Attempt): boolean => outcome === 'stopped'
+
+function includesSorted(numbers: readonly number[], wanted: number): boolean {
+  let low = 0
+  for (let high = numbers.length; low < high; ) {
+    const middle = (low + high) >> 1
+    if (numbers[middle]! < wanted) low = middle + 1
+    else high = middle
+  }
+  return low < numbers.length && numbers[low] === wanted
+}
 
 export class PlacedCall {
   // Invariants: an item is sent to an instance again only if its handler has not run, or the instance has had to copy
   // the item's key since. The first `#metCount` of `#replicas` have a quorum.
   readonly #link: RingLink
   readonly #request: PlacedRequest
-  readonly #startedAtMs: number
-  /** By instance, and by the index of the item. A call to all instances has the one item 0. */
-  readonly #outcomes = new Map<string, Map<number, Outcome>>()
-  readonly #responses = new Map<string, unknown>()
-  readonly #errors = new Map<string, unknown>()
+  readonly #callees = new Map<string, Callee>()
+  /** In the order of their first responses. */
+  readonly #responders: Callee[] = []
+  #errors: Map<string, unknown> | undefined
+  /** Counts the calls of `#advance`. */
+  #pass = 0
   #placement: Placement | undefined
   #replicas: readonly Replicas[] = []
   #metCount = 0
@@ -44,47 +105,47 @@ export class PlacedCall {
   #isRecovering = false
   #hasSent = false
   #disarmRetry: Disarm | undefined
-  #settle: { resolve(responses: PlacedResponse[]): void; reject(error: unknown): void } | undefined
+  #settle: Settlers | undefined
 
   constructor(link: RingLink, request: PlacedRequest) {
     this.#link = link
     this.#request = request
-    this.#startedAtMs = link.host.system.now()
   }
 
   /** Resolves with the responses of the current replicas. Writes go on afterwards until every replica has them. */
   run(): Promise<PlacedResponse[]> {
-    const { signal } = this.#request
-    let stopListening: (() => void) | undefined
-    return new Promise<PlacedResponse[]>((resolve, reject) => {
+    const { cancellation } = this.#request
+    return new Promise((resolve, reject) => {
       this.#settle = { resolve, reject }
-      stopListening = whenAborted(signal, () => this.#fail(signal.reason))
+      cancellation.listen(() => this.#fail(cancellation.reason))
       this.#advance()
-    }).finally(() => {
-      stopListening?.()
-      this.#disarmRetry?.()
     })
   }
 
   get #leftMs(): number {
-    return this.#startedAtMs + this.#request.timeoutMs - this.#link.host.system.now()
+    return this.#request.startedAtMs + this.#request.timeoutMs - this.#link.host.system.now()
   }
 
   get #hasStopped(): boolean {
-    return [...this.#outcomes.values()].some((outcomes) => [...outcomes.values()].includes('stopped'))
+    return this.#callees.values().some(({ attempts }) => attempts.some(isStopped))
   }
 
   /** Follows the member's layout, sends what is unsent, and settles the call if it is decided. */
   #advance(): void {
     const { placement } = this.#link
-    if (this.#request.signal.aborted) return
+    const { cancellation, timeoutMs } = this.#request
+    if (cancellation.aborted) return
+    // The first pass has the whole time, because requests with the default timeout share one timer.
+    const isFirst = this.#pass++ === 0
+    const leftMs = isFirst ? timeoutMs : this.#leftMs
     if (placement && placement !== this.#placement) this.#follow(placement)
     // Nothing is sent while too few replicas are running, so that the caller can safely try elsewhere.
-    const isPossible = placement !== undefined && this.#replicas.every((each, item) => this.#mayMeet(each, item))
-    if (placement && (isPossible || this.#hasSent) && this.#leftMs >= 0) this.#sendUnsent(placement)
+    const isPossible =
+      placement !== undefined && this.#replicas.every((each, item) => this.#hasQuorum(each, item, this.#mayRespond))
+    if (placement && (isPossible || this.#hasSent) && leftMs >= 0) this.#sendUnsent(placement, leftMs)
     if (!this.#settle || this.#succeeds()) return
-    if (!isPossible || this.#leftMs < 0) void this.#recover()
-    else if (this.#hasStopped) this.#retrySoon()
+    if (!isPossible || leftMs < 0) void this.#recover()
+    else if (!isFirst && this.#hasStopped) this.#retrySoon()
   }
 
   #follow(placement: Placement): void {
@@ -96,11 +157,16 @@ export class PlacedCall {
     this.#replicas = only
       ? [{ current: only, future: only, outgoing: undefined }]
       : (tokens?.map((token) => placement.replicasOf(token)) ?? placement.groups)
-    for (const [id, outcomes] of this.#outcomes)
-      for (const [item, outcome] of outcomes)
-        if (typeof outcome === 'object' && (isOtherLineage || !this.#stillCounts(id, item, outcome.epoch)))
-          outcomes.delete(item)
+    for (const { id, attempts } of this.#callees.values())
+      for (const attempt of attempts) this.#dropOutdated(id, attempt, isOtherLineage)
     this.#forgetStopped()
+  }
+
+  /** Keeps only the items for which a response counts in the member's layout. */
+  #dropOutdated(id: string, attempt: Attempt, isOtherLineage: boolean): void {
+    const { outcome, items } = attempt
+    if (typeof outcome === 'object')
+      attempt.items = isOtherLineage ? [] : items.filter((item) => this.#stillCounts(id, item, outcome.epoch))
   }
 
   /** Whether a response from an earlier epoch counts in the member's layout. */
@@ -111,8 +177,7 @@ export class PlacedCall {
   }
 
   #forgetStopped(): void {
-    for (const outcomes of this.#outcomes.values())
-      for (const [item, outcome] of outcomes) if (outcome === 'stopped') outcomes.delete(item)
+    for (const callee of this.#callees.values()) callee.forget(isStopped)
   }
 
   /** The call may be waiting for a replica that has crashed, while another is already back. */
@@ -124,95 +189,103 @@ export class PlacedCall {
     })
   }
 
-  #outcomeOf(id: string, item: number): Outcome | undefined {
-    return this.#outcomes.get(id)?.get(this.#request.tokens ? item : 0)
+  #callee(id: string): Callee {
+    return this.#callees.getOrInsertComputed(id, newCallee)
+  }
+
+  #outcomeOf(callee: Callee, item: number): Outcome | undefined {
+    return callee.outcomeOf(this.#request.tokens ? item : 0)
+  }
+
+  #memberOf(callee: Callee): string | undefined {
+    if (callee.routedIn !== this.#pass) callee.member = this.#link.routeTo(callee.id)
+    callee.routedIn = this.#pass
+    return callee.member
   }
 
   /** Whether enough of an item's current replicas, and for a write of its future ones, pass a test. */
-  #hasQuorum({ current, future }: Replicas, passes: (id: string) => boolean): boolean {
+  #hasQuorum({ current, future }: Replicas, item: number, test: (callee: Callee, item: number) => boolean): boolean {
     const { seats, quorum } = this.#placement!
     const { instance, isRead } = this.#request
+    const passes = (id: string): boolean => test.call(this, this.#callee(id), item)
     if (instance !== undefined) return passes(instance) && (!isRead || seats.get(instance)?.isLacking === false)
-    const counts = (id: string): boolean => passes(id) && !seats.get(id)!.isLacking
-    if (current.filter(counts).length < quorum) return false
+    let count = 0
+    for (const id of current) if (count < quorum && passes(id) && !seats.get(id)!.isLacking) count++
+    if (count < quorum) return false
     // mutant: future-quorum
     return isRead || future === current || future.filter(passes).length >= Math.min(quorum, future.length)
   }
 
-  #mayMeet(replicas: Replicas, item: number): boolean {
-    return this.#hasQuorum(replicas, (id) => {
-      const outcome = this.#outcomeOf(id, item)
-      return outcome === undefined
-        ? this.#link.routeTo(id) !== undefined
-        : outcome !== 'stopped' && outcome !== 'failed'
-    })
+  #mayRespond(callee: Callee, item: number): boolean {
+    const outcome = this.#outcomeOf(callee, item)
+    return outcome === undefined ? this.#memberOf(callee) !== undefined : outcome !== 'stopped' && outcome !== 'failed'
+  }
+
+  #hasResponded(callee: Callee, item: number): boolean {
+    return typeof this.#outcomeOf(callee, item) === 'object'
   }
 
   #succeeds(): boolean {
     const replicas = this.#replicas
-    const isMet = (item: number): boolean =>
-      this.#hasQuorum(replicas[item]!, (id) => typeof this.#outcomeOf(id, item) === 'object')
-    while (this.#metCount < replicas.length && isMet(this.#metCount)) this.#metCount++
+    while (
+      this.#metCount < replicas.length &&
+      this.#hasQuorum(replicas[this.#metCount]!, this.#metCount, this.#hasResponded)
+    )
+      this.#metCount++
     if (this.#placement === undefined || this.#metCount < replicas.length) return false
     const { seats } = this.#placement
-    const isCurrent = (id: string): boolean =>
+    const isCurrent = (callee: Callee): boolean =>
       this.#request.instance !== undefined ||
-      (seats.get(id)?.isLacking === false &&
-        replicas.some(({ current }, item) => current.includes(id) && typeof this.#outcomeOf(id, item) === 'object'))
-    this.#settle?.resolve(
-      [...this.#responses].flatMap(([instance, answer]) => (isCurrent(instance) ? [{ instance, answer }] : [])),
-    )
-    this.#settle = undefined
+      (seats.get(callee.id)?.isLacking === false &&
+        replicas.some(({ current }, item) => current.includes(callee.id) && this.#hasResponded(callee, item)))
+    this.#close()?.resolve(this.#responders.filter(isCurrent).map(({ id, answer }) => ({ instance: id, answer })))
     return true
   }
 
-  #sendUnsent(placement: Placement): void {
+  #sendUnsent(placement: Placement, leftMs: number): void {
     const { isRead, tokens } = this.#request
-    const unsent = new Map<string, { readonly items: number[]; isOutgoing: boolean }>()
-    for (const [item, { current, future, outgoing }] of this.#replicas.entries())
-      for (const id of isRead || future === current ? current : new Set([...current, ...future])) {
-        if (this.#outcomeOf(id, item) !== undefined) continue
+    const called: Callee[] = []
+    for (let item = 0; item < this.#replicas.length; item++) {
+      const { current, future, outgoing } = this.#replicas[item]!
+      for (const id of isRead || future === current ? current : [...new Set([...current, ...future])]) {
+        const callee = this.#callee(id)
+        if (this.#outcomeOf(callee, item) !== undefined) continue
         // Its response could arrive after it has refilled, and would then count.
         if (isRead && placement.seats.get(id)?.isLacking) continue
-        if (!unsent.has(id)) unsent.set(id, { items: tokens ? [] : [0], isOutgoing: false })
-        const part = unsent.get(id)!
-        if (tokens) part.items.push(item)
-        part.isOutgoing ||= id === outgoing
+        if (callee.unsent === undefined) {
+          callee.unsent = { items: [tokens ? item : 0], outcome: 'sent', isOutgoing: false }
+          called.push(callee)
+        } else if (tokens) callee.unsent.items.push(item)
+        callee.unsent.isOutgoing ||= id === outgoing
       }
+    }
     this.#hasSent = true
-    for (const [id, { items }] of unsent) this.#note(id, items, 'sent')
-    for (const [id, { items, isOutgoing }] of unsent) void this.#send(placement, id, items, isOutgoing)
+    const attempts = called.map((callee) => callee.begin())
+    for (let at = 0; at < called.length; at++) void this.#send(placement, called[at]!, attempts[at]!, leftMs)
   }
 
-  #note(id: string, items: readonly number[], outcome: Outcome | undefined): void {
-    const outcomes = this.#outcomes.get(id) ?? new Map<number, Outcome>()
-    this.#outcomes.set(id, outcomes)
-    for (const item of items)
-      if (outcome) outcomes.set(item, outcome)
-      else outcomes.delete(item)
-  }
-
-  async #send(placement: Placement, id: string, items: readonly number[], isOutgoing: boolean): Promise<void> {
+  async #send(placement: Placement, callee: Callee, attempt: Attempt, leftMs: number): Promise<void> {
     const link = this.#link
+    const { id } = callee
     try {
-      const member = link.routeTo(id)
+      const member = this.#memberOf(callee)
       if (member === undefined) throw new RingError('INSTANCE_UNREACHABLE', `${id} was not called: it is stopped`)
-      const terms = isOutgoing ? placement.version + OUTGOING : placement.version
-      const answer = await this.#request.send({ id, member, terms }, items, Math.max(0, this.#leftMs))
-      const isValid = link.placement?.layout.lineage === placement.layout.lineage
-      const { epoch } = placement.layout
-      this.#responses.set(id, answer)
-      this.#errors.delete(id)
-      this.#note(id, items, { epoch })
+      const terms = attempt.isOutgoing ? placement.version + OUTGOING : placement.version
+      callee.answer = await this.#request.send({ id, member, terms }, attempt.items, leftMs)
+      if (!callee.hasAnswered) this.#responders.push(callee)
+      callee.hasAnswered = true
+      this.#errors?.delete(id)
+      attempt.outcome = { epoch: placement.layout.epoch }
       // Without a change of the layout, a response can only complete the call.
-      if (link.placement === placement) return void (this.#settle && this.#succeeds())
-      const outdated = items.filter((item) => !isValid || !this.#stillCounts(id, item, epoch))
-      this.#note(id, outdated, undefined)
+      if (link.layout === placement.layout) return void (this.#settle && this.#succeeds())
+      this.#dropOutdated(id, attempt, link.layout?.lineage !== placement.layout.lineage)
     } catch (error) {
       if (isMistake(error) || codeOf(error) === 'CLOSED') return this.#fail(error)
+      this.#errors ??= new Map()
       this.#errors.set(id, error)
-      const mayRun = codeOf(error) === 'NOT_OWNER' && (await this.#catchUp(placement, id))
-      this.#note(id, items, mayRun ? undefined : NOT_RUN.includes(codeOf(error)) ? 'stopped' : 'failed')
+      if (codeOf(error) === 'NOT_OWNER' && (await this.#catchUp(placement, id)))
+        callee.forget((each) => each === attempt)
+      else attempt.outcome = NOT_RUN.includes(codeOf(error)) ? 'stopped' : 'failed'
     }
     this.#advance()
   }
@@ -220,8 +293,8 @@ export class PlacedCall {
   /** Resolves with whether a replica that has refused a request may accept it now. */
   async #catchUp(placement: Placement, id: string): Promise<boolean> {
     const link = this.#link
-    const { signal } = this.#request
-    if (signal.aborted) return false
+    const { cancellation } = this.#request
+    if (cancellation.aborted) return false
     const answer = link.placement === placement ? await link.greet(id) : undefined
     if (link.placement !== placement) return true
     if (answer === undefined || (answer.state === 'empty' && placement.layout.move?.id !== id)) return false
@@ -229,7 +302,7 @@ export class PlacedCall {
     if (this.#refusalCount++ >= placement.quorum)
       await link.pause(
         Math.min(MIN_PAUSE_MS * 2 ** (this.#refusalCount / 2), RETRY_MS),
-        signal,
+        cancellation.signal,
         this.#settle !== undefined,
       )
     return true
@@ -242,9 +315,9 @@ export class PlacedCall {
     this.#isRecovering = true
     const before = this.#placement
     await link.refresh()
-    const graceMs = Math.min(this.#startedAtMs + GRACE_MS - link.host.system.now(), this.#leftMs)
+    const graceMs = Math.min(this.#request.startedAtMs + GRACE_MS - link.host.system.now(), this.#leftMs)
     const mayWait = (this.#hasStopped || !this.#hasSent) && graceMs > RETRY_MS
-    if (link.placement === before && mayWait) await link.pause(RETRY_MS, this.#request.signal)
+    if (link.placement === before && mayWait) await link.pause(RETRY_MS, this.#request.cancellation.signal)
     this.#isRecovering = false
     if (this.#leftMs < 0 || (link.placement === before && !mayWait)) return this.#fail(this.#failure())
     this.#forgetStopped()
@@ -252,8 +325,15 @@ export class PlacedCall {
   }
 
   #fail(error: unknown): void {
-    this.#settle?.reject(error)
+    this.#close()?.reject(error)
+  }
+
+  /** Returns how to settle the call, unless it has settled. */
+  #close(): Settlers | undefined {
+    const settle = this.#settle
     this.#settle = undefined
+    this.#disarmRetry?.()
+    return settle
   }
 
   #notCalled(id: string): RingError {
@@ -266,7 +346,7 @@ export class PlacedCall {
   #failure(): unknown {
     const { name, instance } = this.#request
     const subject = `${shown(name)} to the ring ${this.#link.key}`
-    if (instance !== undefined) return this.#errors.get(instance) ?? this.#notCalled(instance)
+    if (instance !== undefined) return this.#errors?.get(instance) ?? this.#notCalled(instance)
     if (!this.#hasSent) {
       const seats = this.#placement?.layout.seats ?? []
       const absent = seats.filter(({ id, isLacking }) => isLacking || this.#link.routeTo(id) === undefined)
@@ -279,7 +359,7 @@ export class PlacedCall {
               .join(', ')}.`
       return new RingError('NOT_ENOUGH_REPLICAS', `${subject} was not sent: too few replicas are running.${names}`)
     }
-    const failures = Array.from(this.#errors, ([id, error]): ReplicaFailure => ({ instance: id, error }))
+    const failures = Array.from(this.#errors ?? [], ([id, error]): ReplicaFailure => ({ instance: id, error }))
     const reasons = failures.slice(0, MAX_NAMED).map(({ instance: id, error }) => `${id} (${messageOf(error)})`)
     const message = `${subject} did not reach a quorum. Failed instances: ${reasons.join(', ')}.`
     return Object.assign(new RingError('NO_QUORUM', message, { cause: failures.at(-1)?.error }), { failures })

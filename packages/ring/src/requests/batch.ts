@@ -48,56 +48,55 @@ const BATCH_OPTIONS = ['ring', 'keys', 'send', 'operation', 'signal', 'isClientE
  * {@link RingError} EMPTY_RING if the ring has no instances.
  */
 export function doBatch<Instance extends { readonly address: string }>(options: BatchOptions<Instance>): Promise<void> {
-  return sendBatch(options, ({ address }) => address)
+  return cancellable(options?.signal, async () => {
+    assertKnownOptions('doBatch()', options, BATCH_OPTIONS)
+    return sendBatch(options, ({ address }) => address)
+  })
 }
 
-/** Implements {@link doBatch}. Instances for which `serverOf` returns the same value share one call. */
+/**
+ * Implements {@link doBatch}, and throws if nothing can be sent. Instances for which `serverOf` returns the same value
+ * share one call.
+ */
 export function sendBatch<Instance>(
   options: BatchOptions<Instance>,
   serverOf: (instance: Instance) => string,
 ): Promise<void> {
-  return cancellable(options?.signal, async () => {
-    assertKnownOptions('doBatch()', options, BATCH_OPTIONS)
-    const { keys, signal, cleanup, send, isClientError: isClient = isClientError } = options
-    const cleanUp = (): void =>
-      void guarded(
-        () => cleanup?.(),
-        (error) => warnOfCallback('cleanup', error),
-      )
-    const tracker = new BatchTracker(keys.length)
-    let calls: readonly Call<Instance>[]
-    try {
-      const view: BatchRing<Instance> & { readonly key?: string } = viewOf(options.ring)
-      if (view.instances.length === 0) throw emptyRing(view.key, 'no instances')
-      // Otherwise the batch would succeed without sending anything, or take each character for a key.
-      if (keys.length === undefined || typeof keys === 'string')
-        throw new RingError('OPTION_INVALID', 'keys: must be a list, such as [key] or [...keys]')
-      signal?.throwIfAborted()
-      calls = callsOf(view, options, serverOf, tracker)
-    } catch (error) {
-      cleanUp()
-      throw error
+  const { keys, signal, cleanup, send, isClientError: isClient = isClientError } = options
+  const cleanUp = (): void => void (cleanup && guarded(cleanup, (error) => warnOfCallback('cleanup', error)))
+  const tracker = new BatchTracker()
+  let calls: readonly Call<Instance>[]
+  try {
+    const view: BatchRing<Instance> & { readonly key?: string } = viewOf(options.ring)
+    if (view.instances.length === 0) throw emptyRing(view.key, 'no instances')
+    // Otherwise the batch would succeed without sending anything, or take each character for a key.
+    if (keys.length === undefined || typeof keys === 'string')
+      throw new RingError('OPTION_INVALID', 'keys: must be a list, such as [key] or [...keys]')
+    signal?.throwIfAborted()
+    calls = callsOf(view, options, serverOf, tracker)
+  } catch (error) {
+    cleanUp()
+    throw error
+  }
+  if (calls.length === 0) return Promise.resolve(cleanUp())
+  return new Promise((resolve, reject) => {
+    let inFlight = calls.length
+    const stopListening = signal && whenAborted(signal, () => reject(signal.reason))
+    const settle = (outcome: BatchOutcome): void => {
+      if (outcome !== undefined) stopListening?.()
+      if (outcome === 'succeeded') resolve()
+      else if (outcome !== undefined) reject(outcome.error)
+      if (--inFlight === 0) cleanUp()
     }
-    if (calls.length === 0) return cleanUp()
-    return new Promise((resolve, reject) => {
-      let inFlight = calls.length
-      const stopListening = signal && whenAborted(signal, () => reject(signal.reason))
-      const settle = (outcome: BatchOutcome): void => {
-        if (outcome !== undefined) stopListening?.()
-        if (outcome === 'succeeded') resolve()
-        else if (outcome !== undefined) reject(outcome.error)
-        if (--inFlight === 0) cleanUp()
+    const call = async ({ instance, indexes }: Call<Instance>): Promise<void> => {
+      try {
+        await send(instance, indexes)
+      } catch (error) {
+        return settle(tracker.failed(indexes, error, isClient))
       }
-      const call = async ({ instance, indexes }: Call<Instance>): Promise<void> => {
-        try {
-          await send(instance, indexes)
-        } catch (error) {
-          return settle(tracker.failed(indexes, error, isClient(error) ? 'client' : 'server'))
-        }
-        settle(tracker.succeeded(indexes))
-      }
-      for (const each of calls) call(each).catch((error: unknown) => settle({ error }))
-    })
+      settle(tracker.succeeded(indexes))
+    }
+    for (const each of calls) void call(each)
   })
 }
 
@@ -138,7 +137,7 @@ function callsOf<Instance>(
     const key = keys instanceof Uint32Array ? { token: keys[index]! } : keys[index]!
     const { instances, maxErrors } = ring.get(key, operation)
     if (instances.length === 0) throw new RingError('NOT_ENOUGH_REPLICAS', `key ${keys[index]} has no replica`)
-    tracker.expect(index, instances.length, maxErrors)
+    tracker.add(instances.length, maxErrors)
     for (const instance of instances) {
       const call = calls.get(serverOf(instance))
       if (call === undefined) calls.set(serverOf(instance), { instance, indexes: [index] })
@@ -154,54 +153,66 @@ function callsOf<Instance>(
 /** The result of a batch, or `undefined` while it is undecided. */
 type BatchOutcome = { readonly error: unknown } | 'succeeded' | undefined
 
+/** The responses of one key's replicas. */
+interface Tally {
+  readonly needed: number
+  readonly mayFail: number
+  /** The number of replicas whose response is outstanding. */
+  remaining: number
+  succeeded: number
+  clientErrors: number
+  serverErrors: number
+  lastError: unknown
+}
+
 /**
  * Counts the successful and failed replicas of each key in a batch. Client and server errors are counted separately: if
  * a quorum rejects the request as invalid, that is the result, even if another replica was down.
  */
 class BatchTracker {
-  // Invariant: until there is an outcome, `#pending` is the number of keys whose `#succeeded` is below `#needed`. The
+  // Invariant: until there is an outcome, `#pending` is the number of keys whose `succeeded` is below `needed`. The
   // first response that determines the outcome returns it.
-  readonly #needed: Int32Array
-  readonly #mayFail: Int32Array
-  /** Per key, the number of replicas whose response is outstanding. */
-  readonly #remaining: Int32Array
-  readonly #succeeded: Int32Array
-  readonly #failed: { readonly client: Int32Array; readonly server: Int32Array }
-  readonly #lastError: unknown[] = []
-  #pending: number
+  readonly #tallies: Tally[] = []
+  #pending = 0
 
-  constructor(keyCount: number) {
-    this.#needed = new Int32Array(keyCount)
-    this.#mayFail = new Int32Array(keyCount)
-    this.#remaining = new Int32Array(keyCount)
-    this.#succeeded = new Int32Array(keyCount)
-    this.#failed = { client: new Int32Array(keyCount), server: new Int32Array(keyCount) }
-    this.#pending = keyCount
-  }
-
-  expect(key: number, replicas: number, maxErrors: number): void {
-    this.#needed[key] = replicas - maxErrors
-    this.#mayFail[key] = maxErrors
-    this.#remaining[key] = replicas
+  /** Adds the next key. */
+  add(replicas: number, maxErrors: number): void {
+    this.#pending = this.#tallies.push({
+      needed: replicas - maxErrors,
+      mayFail: maxErrors,
+      remaining: replicas,
+      succeeded: 0,
+      clientErrors: 0,
+      serverErrors: 0,
+      lastError: undefined,
+    })
   }
 
   /** Records that a replica accepted these keys. */
   succeeded(keys: readonly number[]): BatchOutcome {
     let outcome: BatchOutcome
     for (const key of keys) {
-      const count = ++this.#succeeded[key]!
-      if (count === this.#needed[key] && --this.#pending === 0) outcome ??= 'succeeded'
-      else if (count < this.#needed[key]! && --this.#remaining[key]! === 0) outcome ??= { error: this.#lastError[key] }
+      const tally = this.#tallies[key]!
+      const count = ++tally.succeeded
+      if (count === tally.needed && --this.#pending === 0) outcome ??= 'succeeded'
+      else if (count < tally.needed && --tally.remaining === 0) outcome ??= { error: tally.lastError }
     }
     return outcome
   }
 
-  /** Records that a replica failed for these keys. */
-  failed(keys: readonly number[], error: unknown, family: 'client' | 'server'): BatchOutcome {
+  /** Records that a replica failed for these keys. If `isClient` throws, that is the outcome. */
+  failed(keys: readonly number[], error: unknown, isClient: (error: unknown) => boolean): BatchOutcome {
+    let family: 'clientErrors' | 'serverErrors'
+    try {
+      family = isClient(error) ? 'clientErrors' : 'serverErrors'
+    } catch (thrown) {
+      return { error: thrown }
+    }
     let outcome: BatchOutcome
     for (const key of keys) {
-      this.#lastError[key] = error
-      if (++this.#failed[family][key]! > this.#mayFail[key]! || --this.#remaining[key]! === 0) outcome ??= { error }
+      const tally = this.#tallies[key]!
+      tally.lastError = error
+      if (++tally[family] > tally.mayFail || --tally.remaining === 0) outcome ??= { error }
     }
     return outcome
   }

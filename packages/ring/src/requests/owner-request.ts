@@ -64,9 +64,9 @@ async function requestWithRetries(
   const { signal, timeoutMs = DEFAULT_TIMEOUT_MS, repeatable = false, headers } = options
   const until = system.now() + timeoutMs
   let unhandled: { readonly id: string; readonly since: number } | undefined
-  for (;;) {
+  // The first attempt has the whole time, because requests with the default timeout share one timer.
+  for (let leftMs = timeoutMs; ; leftMs = until - system.now()) {
     const instance = owner()
-    const leftMs = until - system.now()
     let failure: unknown
     if (instance) {
       try {

@@ -1,4 +1,5 @@
 /** The interface through which a request to replicas runs in a ring with `handover`, whose layout places its keys. */
+import type { Cancellation } from '@hearsay/runtime/internal'
 import type { RequestTime } from '../options/ask-instance.ts'
 
 export interface PlacedCalls {
@@ -14,9 +15,10 @@ export interface PlacedRequest {
   readonly instance?: string | undefined
   /** Whether the replicas that are still copying a key can do without the request. */
   readonly isRead: boolean
+  readonly startedAtMs: number
   readonly timeoutMs: number
   /** Cancels the requests. */
-  readonly signal: AbortSignal
+  readonly cancellation: Cancellation
   /** Sends one instance the items with these indexes. `terms` names the caller's layout. */
   send(to: PlacedTarget, items: readonly number[], timeoutMs: number): Promise<unknown>
 }

@@ -91,6 +91,12 @@ export function doUntilQuorum<Instance extends InZone, Result>(
   })
 }
 
+/** Like {@link doUntilQuorum}, for calls that need no context. Their signals would cost more than their requests. */
+export const untilQuorum = <Instance extends InZone, Result>(
+  replicas: Replicas<Instance>,
+  options: { readonly call: (instance: Instance) => Promise<Result>; readonly signal: AbortSignal | undefined },
+): Promise<Result[]> => new QuorumRun(replicas, options, false).start()
+
 /**
  * Like {@link doUntilQuorum} for several replication sets, each of which needs its own quorum. Results are grouped by
  * set, in the order in which the sets reached a quorum. The first set to fail aborts the others, and all results are
@@ -129,9 +135,13 @@ class QuorumRun<Instance extends InZone, Result> {
   readonly #quorum: Quorum
   // Invariant: each result is either returned or cleaned up, exactly once. No call stays in flight unaborted once
   // `#isSettled`.
-  /** Abort controllers by instance position, for calls in flight and for results still in use. */
-  readonly #calls = new Map<number, AbortController>()
-  readonly #results = new Map<number, Result>()
+  /**
+   * Abort controllers by instance position, for calls in flight and for results still in use. `undefined` if the calls
+   * get no context.
+   */
+  readonly #calls: Map<number, AbortController> | undefined
+  /** The responses by instance position. */
+  readonly #responses: ({ readonly result: Result } | undefined)[]
   #isSettled = false
   #disarm: (() => void) | undefined
   #stopListening: (() => void) | undefined
@@ -139,13 +149,15 @@ class QuorumRun<Instance extends InZone, Result> {
   #reject!: (reason: unknown) => void
 
   /** Throws {@link RingError} OPTION_INVALID. */
-  constructor(replicas: Replicas<Instance>, options: QuorumOptions<Instance, Result>) {
+  constructor(replicas: Replicas<Instance>, options: QuorumOptions<Instance, Result>, hasContexts = true) {
     const { hedgeAfterMs = 0 } = options
     if (!(hedgeAfterMs >= 0))
       throw new RingError('OPTION_INVALID', `hedgeAfterMs: must be 0 or more, not ${hedgeAfterMs}`)
     this.#instances = replicas.instances
     this.#options = options
     this.#quorum = quorumOf(replicas, options)
+    this.#calls = hasContexts ? new Map() : undefined
+    this.#responses = new Array(replicas.instances.length)
   }
 
   start(): Promise<Result[]> {
@@ -157,15 +169,15 @@ class QuorumRun<Instance extends InZone, Result> {
       if (this.#quorum.isReached) return this.#succeed()
       this.#stopListening = signal && whenAborted(signal, () => this.end(signal.reason))
       this.#hedge()
-      this.#callAll(this.#quorum.start())
+      for (const { positions } of this.#quorum.first) this.#callAll(positions)
     })
   }
 
   /** Rejects the run unless it has settled, and aborts all of its calls, including those whose results are in use. */
   end(reason: unknown): void {
-    for (const position of [...this.#calls.keys()]) this.#abort(position, reason)
+    for (const position of [...(this.#calls?.keys() ?? [])]) this.#abort(position, reason)
     if (!this.#close()) return
-    for (const result of this.#results.values()) cleanUp(this.#options, result)
+    for (const response of this.#responses) if (response) cleanUp(this.#options, response.result)
     this.#reject(reason)
   }
 
@@ -173,23 +185,27 @@ class QuorumRun<Instance extends InZone, Result> {
     for (const position of positions) if (!this.#isSettled) void this.#call(position)
   }
 
-  async #call(position: number): Promise<void> {
+  #contextOf(position: number): CallContext {
     const controller = new AbortController()
-    this.#calls.set(position, controller)
-    const context = {
+    this.#calls!.set(position, controller)
+    return {
       signal: controller.signal,
       replicaCount: this.#instances.length,
       abort: (reason?: unknown) => this.#abort(position, reason),
     }
+  }
+
+  async #call(position: number): Promise<void> {
+    const context = this.#calls && this.#contextOf(position)
     let result: Result
     try {
-      result = await this.#options.call(this.#instances[position]!, context)
+      result = await this.#options.call(this.#instances[position]!, context!)
     } catch (error) {
       if (!this.#isSettled) this.#failed(position, error)
       return
     }
     if (this.#isSettled) return cleanUp(this.#options, result)
-    this.#results.set(position, result)
+    this.#responses[position] = { result }
     this.#quorum.succeeded(position)
     if (this.#quorum.isReached) this.#succeed()
   }
@@ -201,7 +217,7 @@ class QuorumRun<Instance extends InZone, Result> {
       return this.end(thrown)
     }
     const others = this.#quorum.failed(position)
-    const reason = notNeeded('this instance, or another in its zone, has failed', error)
+    const reason = this.#calls && notNeeded('this instance, or another in its zone, has failed', error)
     for (const spoiled of this.#quorum.zoneOf(position)) this.#abort(spoiled, reason)
     if (this.#quorum.isLost) this.end(error)
     else this.#callAll(others)
@@ -210,13 +226,14 @@ class QuorumRun<Instance extends InZone, Result> {
   #succeed(): void {
     const used: Result[] = []
     const { keepSignals = false } = this.#options
-    const reason = notNeeded('a quorum has been reached')
+    const reason = this.#calls && notNeeded('a quorum has been reached')
     this.#close()
-    for (const position of this.#instances.keys()) {
-      const isUsed = this.#results.has(position) && this.#quorum.counts(position)
+    for (let position = 0; position < this.#instances.length; position++) {
+      const response = this.#responses[position]
+      const isUsed = response !== undefined && this.#quorum.counts(position)
       if (!(isUsed && keepSignals)) this.#abort(position, reason)
-      if (isUsed) used.push(this.#results.get(position)!)
-      else if (this.#results.has(position)) cleanUp(this.#options, this.#results.get(position)!)
+      if (isUsed) used.push(response.result)
+      else if (response) cleanUp(this.#options, response.result)
     }
     this.#resolve(used)
   }
@@ -241,15 +258,15 @@ class QuorumRun<Instance extends InZone, Result> {
   }
 
   #abort(position: number, reason: unknown): void {
-    const controller = this.#calls.get(position)
-    this.#calls.delete(position)
+    const controller = this.#calls?.get(position)
+    this.#calls?.delete(position)
     this.#release()
     controller?.abort(reason)
   }
 
   /** Stops listening to the caller's signal, which would keep this run in memory, once nothing is left to abort. */
   #release(): void {
-    if (this.#isSettled && this.#calls.size === 0) this.#stopListening?.()
+    if (this.#isSettled && !this.#calls?.size) this.#stopListening?.()
   }
 }
 
@@ -278,10 +295,12 @@ interface Zone {
  * are identified by their positions in the set.
  */
 class Quorum {
-  readonly #zones = new Map<number, Zone>()
+  /** The zones to call first. */
+  readonly first: readonly Zone[]
+  /** By instance position. */
+  readonly #zones: Zone[] = []
   readonly #needed: number
   readonly #maxUnavailable: number
-  readonly #first: readonly Zone[]
   readonly #held: Zone[]
   // Invariant: `#completed` counts the zones whose calls have all succeeded, and `#failed` those with a failed call.
   #completed = 0
@@ -293,11 +312,11 @@ class Quorum {
    */
   constructor(zones: readonly (readonly number[])[], maxUnavailable: number, holdsBack: boolean) {
     const all = zones.map((positions): Zone => ({ positions, waiting: positions.length, hasFailed: false }))
-    for (const zone of all) for (const position of zone.positions) this.#zones.set(position, zone)
+    for (const zone of all) for (const position of zone.positions) this.#zones[position] = zone
     this.#needed = Math.max(0, zones.length - maxUnavailable) // mutant: quorum-size
     this.#maxUnavailable = maxUnavailable
-    this.#first = holdsBack ? all.slice(0, this.#needed) : all
-    this.#held = all.slice(this.#first.length)
+    this.first = holdsBack ? all.slice(0, this.#needed) : all
+    this.#held = all.slice(this.first.length)
   }
 
   get isReached(): boolean {
@@ -309,24 +328,19 @@ class Quorum {
     return this.#failed > this.#maxUnavailable
   }
 
-  /** Returns the instances to call first. */
-  start(): readonly number[] {
-    return this.#first.flatMap(({ positions }) => positions)
-  }
-
   /** Returns the instances of the next zone that has not been called yet, or none if all have been called. */
   next(): readonly number[] {
     return this.#held.shift()?.positions ?? []
   }
 
   succeeded(position: number): void {
-    this.#zones.get(position)!.waiting--
+    this.#zones[position]!.waiting--
     if (this.counts(position)) this.#completed++
   }
 
   /** Records a failure, and returns the instances to call instead. */
   failed(position: number): readonly number[] {
-    const zone = this.#zones.get(position)!
+    const zone = this.#zones[position]!
     zone.waiting--
     // Further failures in the same zone are not counted.
     if (zone.hasFailed) return []
@@ -337,12 +351,12 @@ class Quorum {
 
   /** Returns all instances in the same zone as this one. */
   zoneOf(position: number): readonly number[] {
-    return this.#zones.get(position)!.positions
+    return this.#zones[position]!.positions
   }
 
   /** Whether an instance's result is part of the quorum, which requires its whole zone to have succeeded. */
   counts(position: number): boolean {
-    const zone = this.#zones.get(position)!
+    const zone = this.#zones[position]!
     return zone.waiting === 0 && !zone.hasFailed
   }
 }
@@ -358,7 +372,7 @@ function quorumOf(
 ): Quorum {
   const shuffled = <T>(list: readonly T[]): readonly T[] => (minimizeRequests ? shuffle(list, system) : list)
   if (maxUnavailableZones === undefined) {
-    const ownZones = shuffled([...instances.keys()]).map((position) => [position])
+    const ownZones = shuffled(instances.map((_, position) => [position]))
     return new Quorum(ownZones, maxErrors, holdsBack)
   }
   if (maxErrors > 0)
@@ -368,7 +382,7 @@ function quorumOf(
     )
   const positionsIn = new Map<string, number[]>()
   for (const [position, { zone = '' }] of instances.entries())
-    positionsIn.set(zone, [...(positionsIn.get(zone) ?? []), position])
+    if (!positionsIn.get(zone)?.push(position)) positionsIn.set(zone, [position])
   const zones = [...positionsIn.keys()]
   const sorted = minimizeRequests && sortZones ? sortZones([...zones]) : shuffled(zones)
   if (sorted.length !== zones.length || !zones.every((zone) => sorted.includes(zone)))
@@ -455,7 +469,7 @@ export function doForReplicas<Instance extends InZone, Result>(
         calls.abort(notNeeded('a quorum has been reached, or has become impossible'))
         settle()
       }
-      ask(quorum.start())
+      for (const { positions } of quorum.first) ask(positions)
     })
   })
 }

@@ -120,7 +120,7 @@ interface MonitoredRequest {
   readonly id: string
   readonly sizeBytes: number
   readonly startedAtMs: number
-  state: 'waiting' | 'succeeded' | 'failed'
+  state: 'waiting' | 'succeeded' | 'failed' | 'cancelled'
   error: unknown
 }
 
@@ -130,13 +130,13 @@ export class MonitoredCall {
   readonly #name: string
   // Invariant: once `#hasSucceeded` is set, exactly the waiting requests are in a backlog.
   readonly #requests: MonitoredRequest[] = []
-  readonly #startedAtMs: number
+  readonly startedAtMs: number
   #hasSucceeded: boolean | undefined
 
   constructor(monitor: ReplicaMonitor, name: string) {
     this.#monitor = monitor
     this.#name = name
-    this.#startedAtMs = monitor.now()
+    this.startedAtMs = monitor.now()
   }
 
   /** `body` is a result of `captureBody`. */
@@ -145,7 +145,7 @@ export class MonitoredCall {
     const request: MonitoredRequest = {
       id,
       sizeBytes,
-      startedAtMs: this.#startedAtMs,
+      startedAtMs: this.startedAtMs,
       state: 'waiting',
       error: undefined,
     }
@@ -163,6 +163,10 @@ export class MonitoredCall {
     this.#end(request, 'failed')
     request.error = error
     if (this.#hasSucceeded) this.#monitor.failed(request, this.#name)
+  }
+
+  cancelled(request: MonitoredRequest): void {
+    this.#end(request, 'cancelled')
   }
 
   settle(hasSucceeded: boolean): void {

@@ -1,12 +1,15 @@
 /** Sends a defined request to the replicas of a key, of a batch of keys, or of all keys. */
 import {
   abortSignal,
+  Cancellation,
   callable,
   codeOf,
   droppableIf,
   flag,
+  isThenable,
   messageOf,
   must,
+  NOT_NEEDED,
   pause,
   type RequestArguments,
   type RequestDefinition,
@@ -22,11 +25,17 @@ import type { InstanceView } from '../lookup/instance-view.ts'
 import { type Operation, type OperationName, operationOf, operations } from '../lookup/operations.ts'
 import type { ReplicationSet } from '../lookup/replicas.ts'
 import { type RingKey, type RingView, tokenOf } from '../lookup/ring-view.ts'
-import { type AskInstance, DEFAULT_TIMEOUT_MS, isMistake, READ_TERMS } from '../options/ask-instance.ts'
+import {
+  type AskInstance,
+  DEFAULT_TIMEOUT_MS,
+  isMistake,
+  READ_TERMS,
+  type RequestTime,
+} from '../options/ask-instance.ts'
 import { sendBatch } from './batch.ts'
 import { futureReplicas, replicasOf } from './call-replicas.ts'
 import type { PlacedCalls, PlacedRequest, PlacedResponse, PlacedTarget } from './placed.ts'
-import { doUntilQuorum } from './quorum.ts'
+import { untilQuorum } from './quorum.ts'
 import { assertInstancesStay, assertZonesAreComplete } from './replica-conditions.ts'
 import { MonitoredCall, type ReplicaMonitor } from './replica-monitor.ts'
 import type { SurveyedRing } from './ring-survey.ts'
@@ -136,9 +145,8 @@ const checks = {
   withInstance: flag,
   timeoutMs: must('a number of milliseconds', (value) => typeof value === 'number' && value >= 0),
 }
+const batchChecks = { key: required(callable) }
 
-/** The reason with which a settled read cancels its requests. No caller sees it, and the default is a new error. */
-const NOT_NEEDED = 'the read has settled'
 /** Interval at which a request checks whether the member of a new instance has become known. */
 const RETRY_MS = 50
 /** Maximum number of instances in each list of an error message. */
@@ -158,8 +166,10 @@ export function replicaRpc<Definition extends RequestDefinition>(
     droppableIf(
       (error) => !isMistake(error),
       () => {
-        assertKnownOptions(call, options, known)
-        assertValues(call, options, checks)
+        if (options !== NO_OPTIONS) {
+          assertKnownOptions(call, options, known)
+          assertValues(call, options, checks)
+        }
         return new FanOut(source, definition, operationOf(call, options.op ?? defaultOp), options).run(work)
       },
     )
@@ -173,14 +183,18 @@ export function replicaRpc<Definition extends RequestDefinition>(
     batch: (items, options = NO_OPTIONS as never) =>
       run('batch()', options, BATCH_OPTIONS, 'write-no-extend', (fanOut) => {
         if (!Array.isArray(items)) throw invalidCall('batch()', `takes an array of items, not ${shown(items)}`)
-        assertValues('batch()', options, { key: required(callable) })
-        return fanOut.batch(
-          items,
-          Array.from(items, (item) => options.key(item)),
-        )
+        assertValues('batch()', options, batchChecks)
+        const keys: RingKey[] = []
+        for (const item of items) keys.push(options.key(item))
+        return fanOut.batch(items, keys)
       }),
   } as ReplicaRpc<Definition>
 }
+
+/** A ring with `handover` has only the second kind, and any other only the first. */
+type Target = InstanceView | PlacedTarget
+
+const answersOf = (responses: readonly PlacedResponse[]): unknown[] => responses.map(({ answer }) => answer)
 
 /** The requests of one call. */
 class FanOut {
@@ -195,7 +209,7 @@ class FanOut {
   readonly #definition: RequestDefinition
   readonly #options: CallOptions
   /** Cancels the requests. The caller's signal is not passed on, because it must not cancel a write that succeeded. */
-  readonly #requests = new AbortController()
+  readonly #requests = new Cancellation()
   readonly #failures: ReplicaFailure[] = []
   #isSettled = false
 
@@ -207,11 +221,6 @@ class FanOut {
     this.#source = source
     this.#definition = definition
     this.#options = options
-  }
-
-  /** The signal of `#requests` if anything can abort it. Creating one and listening to it slows a call. */
-  get #signal(): AbortSignal | undefined {
-    return this.#options.signal || this.operation === operations.read ? this.#requests.signal : undefined
   }
 
   async run<Result>(work: (fanOut: FanOut) => Promise<Result>): Promise<Result> {
@@ -233,12 +242,12 @@ class FanOut {
   }
 
   quorum(key: RingKey, body: unknown): Promise<unknown[]> {
-    if (this.#placed) return this.#callPlaced({ tokens: [tokenOf(key)] }, this.#same(body)).then(this.#results)
+    if (this.#placed) return this.#callPlaced([tokenOf(key)], this.#same(body)).then(this.#results)
     return this.#untilQuorum(replicasOf(this.#select(false), key, this.operation), body, key)
   }
 
   all(body: unknown): Promise<unknown[]> {
-    if (this.#placed) return this.#callPlaced({ tokens: undefined }, this.#same(body)).then(this.#results)
+    if (this.#placed) return this.#callPlaced(undefined, this.#same(body)).then(this.#results)
     const view = this.#select(true)
     const replicas = view.replicationSet(this.operation)
     if (replicas.maxUnavailableZones !== undefined) assertZonesAreComplete(view)
@@ -246,8 +255,7 @@ class FanOut {
   }
 
   instance(id: string, body: unknown): Promise<unknown> {
-    if (this.#placed)
-      return this.#callPlaced({ tokens: undefined, instance: id }, this.#same(body)).then(([only]) => only!.answer)
+    if (this.#placed) return this.#callPlaced(undefined, this.#same(body), id).then(([only]) => only!.answer)
     const { whole } = this.#ring
     const instance = whole.instance(id)
     if (instance === undefined)
@@ -256,24 +264,19 @@ class FanOut {
   }
 
   batch(items: readonly unknown[], keys: readonly RingKey[]): Promise<void> {
-    if (this.#placed) {
-      // A replica may be sent its items after the call has settled, and the caller has reused the array.
-      const copy = [...items]
-      const itemsAt = (indexes: readonly number[]): unknown => this.#capture(indexes.map((index) => copy[index]))
-      return this.#callPlaced({ tokens: keys.map(tokenOf) }, itemsAt).then(() => {})
-    }
+    // A replica may be sent its items after the call has settled, and the caller has reused the array.
+    if (this.#placed) return this.#callPlaced(keys.map(tokenOf), this.#partsOf([...items])).then(() => {})
     const view = this.#select(false)
     const { operation } = this
-    let unsent = items
+    let bodyOf = this.#partsOf(items)
     let hasSent = false
-    const bodyOf = (indexes: readonly number[]): unknown => this.#capture(indexes.map((index) => unsent[index]))
     const send = (instance: InstanceView, indexes: readonly number[]) => {
       hasSent = true
       return this.#ask(instance, bodyOf(indexes))
     }
     const ring = { key: view.key, instances: view.instances, get: (key: RingKey) => replicasOf(view, key, operation) }
     // Instances of one member may have the same address, and each needs its own items.
-    const sent = sendBatch({ ring, keys, operation, send, signal: this.#signal }, ({ id }) => id)
+    const sent = sendBatch({ ring, keys, operation, send, signal: this.#options.signal }, ({ id }) => id)
     const future = hasSent ? this.#future() : undefined
     if (future) {
       const parts = new Map<InstanceView, number[]>()
@@ -283,23 +286,38 @@ class FanOut {
       for (const [instance, indexes] of parts) void this.#copy(instance, () => bodyOf(indexes))
     }
     // A request that waits for a slow replica must not retain the items of the others.
-    unsent = []
+    bodyOf = this.#partsOf([])
     return sent
   }
 
   /** Calls the replicas that a layout names. `bodyOf` returns the body for the keys with these indexes. */
   #callPlaced(
-    keys: Pick<PlacedRequest, 'tokens' | 'instance'>,
+    tokens: PlacedRequest['tokens'],
     bodyOf: (indexes: readonly number[]) => unknown,
+    instance?: string,
   ): Promise<PlacedResponse[]> {
-    const { name } = this.#definition
-    const { timeoutMs = DEFAULT_TIMEOUT_MS, headers } = this.#options
-    const { signal } = this.#requests
-    const send = (to: PlacedTarget, indexes: readonly number[], leftMs: number): Promise<unknown> => {
-      const body = bodyOf(indexes)
-      return this.#watch(to.id, body, () => this.#placed!.ask(to, name, body, { timeoutMs: leftMs, signal, headers }))
+    return this.#placed!.call({
+      name: this.#definition.name,
+      tokens,
+      instance,
+      isRead: this.operation === operations.read,
+      startedAtMs: this.#monitored.startedAtMs,
+      timeoutMs: this.#timeoutMs,
+      cancellation: this.#requests,
+      send: (to, indexes, leftMs) => this.#ask(to, bodyOf(indexes), true, leftMs),
+    })
+  }
+
+  /** Returns the function that makes the body of some items. Replicas that get all items share one encoding. */
+  #partsOf(items: readonly unknown[]): (indexes: readonly number[]) => unknown {
+    let whole: unknown
+    return (indexes) => {
+      const isWhole = indexes.length === items.length && this.#source.captureBody !== undefined
+      if (isWhole && whole) return whole
+      const body = this.#capture(indexes.map((index) => items[index]))
+      if (isWhole) whole = body
+      return body
     }
-    return this.#placed!.call({ ...keys, name, isRead: this.operation === operations.read, timeoutMs, signal, send })
   }
 
   #same(body: unknown): () => unknown {
@@ -307,8 +325,13 @@ class FanOut {
     return () => captured
   }
 
-  readonly #results = (responses: PlacedResponse[]): unknown[] =>
-    this.#options.withInstance ? responses : responses.map(({ answer }) => answer)
+  get #results(): (responses: PlacedResponse[]) => unknown[] {
+    return this.#options.withInstance ? (responses) => responses : answersOf
+  }
+
+  get #timeoutMs(): number {
+    return this.#options.timeoutMs === undefined ? DEFAULT_TIMEOUT_MS : this.#options.timeoutMs
+  }
 
   /** Returns the ring or shard without its new instances. */
   #select(hasReadOnly: boolean): RingView {
@@ -335,7 +358,7 @@ class FanOut {
       const asked = this.#ask(instance, captured)
       return this.#options.withInstance ? asked.then((answer) => ({ instance: instance.id, answer })) : asked
     }
-    const responses = doUntilQuorum({ replicas, call, signal: this.#signal })
+    const responses = untilQuorum(replicas, { call, signal: this.#options.signal })
     const future = this.#future()
     if (future) for (const instance of futureReplicas(future, key)) void this.#copy(instance, () => captured)
     return responses
@@ -352,16 +375,22 @@ class FanOut {
     return this.#source.captureBody ? this.#source.captureBody(body) : body
   }
 
-  #ask(instance: InstanceView, body: unknown, counts = true): Promise<unknown> {
-    return this.#watch(instance.id, body, () => this.#send(instance, body, counts), counts)
-  }
-
   /** Sends one request unless its replica is too slow, and records the outcome. */
-  async #watch(id: string, body: unknown, send: () => Promise<unknown>, counts = true): Promise<unknown> {
+  async #ask(to: Target, body: unknown, counts = true, leftMs = this.#timeoutMs): Promise<unknown> {
+    const { id } = to
     const request = this.#monitored.start(id, body)
     try {
       this.#source.monitor.assertKeepsUp(id)
-      const answer = await this.#definition.parseAnswer(await send(), id)
+      let response: unknown
+      try {
+        response = await this.#send(to, body, leftMs)
+      } catch (error) {
+        if (this.#placed) throw error
+        response = await this.#retry(to as InstanceView, body, counts, error)
+      }
+      if (response === NOT_NEEDED) return this.#monitored.cancelled(request)
+      const parsed = this.#definition.parseAnswer(response, id)
+      const answer = isThenable(parsed) ? await parsed : parsed
       this.#monitored.succeeded(request)
       return answer
     } catch (error) {
@@ -371,21 +400,35 @@ class FanOut {
     }
   }
 
-  async #send(instance: InstanceView, body: unknown, counts: boolean): Promise<unknown> {
-    const { ask, mayBeNew, system } = this.#source
-    const { timeoutMs = DEFAULT_TIMEOUT_MS, headers } = this.#options
-    const signal = this.#signal
+  #send(to: Target, body: unknown, leftMs: number): Promise<unknown> {
+    const { name } = this.#definition
+    const time = { timeoutMs: Math.max(0, leftMs), signal: this.#signal, headers: this.#options.headers } as RequestTime
+    if (this.#placed) return this.#placed.ask(to as PlacedTarget, name, body, time)
     const terms = this.operation === operations.read ? READ_TERMS : undefined
-    const until = system.now() + timeoutMs
-    for (let leftMs = timeoutMs; ; leftMs = until - system.now()) {
+    const { ask } = this.#source
+    return ask(to as InstanceView, name, body, time, undefined, terms)
+  }
+
+  /** What cancels a request, if anything can. Only an application's own `ask` needs a real signal. */
+  get #signal(): AbortSignal | Cancellation | undefined {
+    if (!this.#options.signal && this.operation !== operations.read) return undefined
+    return this.#source.captureBody ? this.#requests : this.#requests.signal
+  }
+
+  /** Repeats a request for as long as it fails because the member of a new instance is not known yet. */
+  async #retry(instance: InstanceView, body: unknown, counts: boolean, firstError: unknown): Promise<unknown> {
+    const { mayBeNew, system } = this.#source
+    const until = this.#monitored.startedAtMs + this.#timeoutMs
+    for (let error = firstError; ; ) {
+      if (codeOf(error) !== 'INSTANCE_UNREACHABLE' || until - system.now() <= RETRY_MS || !mayBeNew(instance))
+        throw error
+      await pause(system, RETRY_MS, this.#requests.signal)
+      // No call waits for a new instance, so its request has to outlast the call.
+      if (this.#isSettled && counts) throw error
       try {
-        const time = { timeoutMs: Math.max(0, leftMs), signal, headers }
-        return await ask(instance, this.#definition.name, body, time, undefined, terms)
-      } catch (error) {
-        if (codeOf(error) !== 'INSTANCE_UNREACHABLE' || leftMs <= RETRY_MS || !mayBeNew(instance)) throw error
-        await pause(system, RETRY_MS, signal)
-        // No call waits for a new instance, so its request has to outlast the call.
-        if (this.#isSettled && counts) throw error
+        return await this.#send(instance, body, until - system.now())
+      } catch (next) {
+        error = next
       }
     }
   }
@@ -394,7 +437,7 @@ class FanOut {
   #explained(error: unknown): unknown {
     const failures = [...this.#failures]
     const view = this.#view
-    if (!view || this.#requests.signal.aborted || isMistake(error) || codeOf(error) === 'CLOSED') return error
+    if (!view || this.#requests.aborted || isMistake(error) || codeOf(error) === 'CLOSED') return error
     if (failures.length === 0 && codeOf(error) !== 'NOT_ENOUGH_REPLICAS') return error
     const unavailable = view.instances
       .filter((instance) => !instance.serves(this.operation))

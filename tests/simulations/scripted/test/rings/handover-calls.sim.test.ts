@@ -89,3 +89,18 @@ it('lets a program repair a stale replica', async () => {
   await cluster.finish(cluster.ring.rpc(put).instance('a', { key: 'key', version: 200 }))
   expect(await cluster.finish(rpc.instance('a', 'key', { op: 'read' }))).toBe(200)
 })
+
+it('cancels the surplus request of a read, which is no failure and leaves nothing waiting', async () => {
+  const { cluster, stores } = await start()
+  const find = defineRequest<string, string>('find')
+  const signals: AbortSignal[] = []
+  for (const { name, node } of stores)
+    node.rpc(find).handle((_, { signal }) => (name === 'a' ? new Promise<never>(() => signals.push(signal)) : name))
+  for (let count = 0; count < 40; count++) {
+    const answers = await cluster.finish(cluster.ring.rpc(find).quorum('key', 'x'.repeat(2 ** 20), { op: 'read' }))
+    expect(answers.toSorted()).toEqual(['b', 'c'])
+  }
+  await cluster.wait(100)
+  expect(signals.map(({ aborted }) => aborted)).toEqual(Array(40).fill(true))
+  expect(cluster.gateway.node.metrics().messaging.sentByName.get('find')).toMatchObject({ count: 120, errors: 0 })
+})
