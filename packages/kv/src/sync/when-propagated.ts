@@ -5,7 +5,7 @@
  */
 
 import type { Disarm } from '@hearsay/runtime'
-import { invariant, runsHearsay, shown, whenAborted } from '@hearsay/runtime/internal'
+import { invariant, runsHearsay, shown, sumOf, whenAborted } from '@hearsay/runtime/internal'
 import type { MemberReport } from '../replica/inputs-effects.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import type { KvHost } from '../types/delegate.ts'
@@ -100,6 +100,8 @@ export class Propagations {
   readonly #remedies: Remedies
   readonly #isOnlyForHearsay: (codecId: string) => boolean
   readonly #waits = new Set<Wait>()
+  /** The same waits by key, because every received change asks for those of its key. No set is empty. */
+  readonly #waitsByKey = new Map<string, Set<Wait>>()
   /** The current round. It advances only while there are waits. */
   #round = 0
   /** The last state request to each process. Cleared when no wait is left. */
@@ -125,6 +127,10 @@ export class Propagations {
   /** @internal */
   assertInvariants(): void {
     invariant(this.#waits.size === 0 || this.#disarm !== undefined, 'the next round is scheduled while there is a wait')
+    invariant(
+      this.#waits.size === sumOf([...this.#waitsByKey.values()], ({ size }) => size),
+      'each wait is under its key',
+    )
   }
 
   /**
@@ -153,8 +159,9 @@ export class Propagations {
         `the store is not attached to a membership layer that lists the members. ${this.#remedies.attach}`,
       )
     return new Promise((resolve, reject) => {
+      const ofKey = this.#waitsByKey.get(wanted.key) ?? new Set<Wait>()
       const end = (): void => {
-        this.#waits.delete(wait)
+        if (this.#waits.delete(wait) && ofKey.delete(wait) && ofKey.size === 0) this.#waitsByKey.delete(wanted.key)
         stopListening?.()
       }
       const wait: Wait = {
@@ -191,6 +198,7 @@ export class Propagations {
       }
       const stopListening = signal?.aborted ? undefined : signal && whenAborted(signal, () => wait.abort(signal.reason))
       this.#waits.add(wait)
+      this.#waitsByKey.set(wanted.key, ofKey.add(wait))
       if (signal?.aborted) wait.abort(signal.reason)
       else if (!this.#isEnough(wait)) {
         this.#requestConfirmations(wait)
@@ -201,19 +209,18 @@ export class Propagations {
 
   /** Whether a propagation wait is pending for a key. */
   isWaitedFor(key: string): boolean {
-    for (const { wanted } of this.#waits) if (wanted.key === key) return true
-    return false
+    return this.#waitsByKey.has(key)
   }
 
   /** Rejects the pending waits for a key. */
   abort(key: string, cause: unknown): void {
-    for (const wait of [...this.#waits]) if (wait.wanted.key === key) wait.abort(cause)
+    for (const wait of [...(this.#waitsByKey.get(key) ?? [])]) wait.abort(cause)
   }
 
   /** Checks whether a member's state of a key confirms the pending waits for that key. */
   check(report: MemberReport): void {
-    for (const wait of [...this.#waits]) {
-      if (wait.wanted.key !== report.key || wait.proven.has(report.member)) continue
+    for (const wait of [...(this.#waitsByKey.get(report.key) ?? [])]) {
+      if (wait.proven.has(report.member)) continue
       if (proves(wait, report, this.#system.wallNow())) this.#prove(wait, report.member)
     }
   }
