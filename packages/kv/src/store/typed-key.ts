@@ -1,6 +1,6 @@
 /** Reads, writes and watches one defined key of a store. */
 import { isDeepStrictEqual } from 'node:util'
-import { compareBytes } from '@hearsay/encoding/internal'
+import { equalBytes } from '@hearsay/encoding/internal'
 import { droppableIf, isIteration, isThenable, messageOf, shown } from '@hearsay/runtime/internal'
 import { rulesOf } from '../rules/resolve.ts'
 import { KvError } from '../types/errors.ts'
@@ -13,7 +13,7 @@ import { noteLookup } from '../values/entry-edits.ts'
 import type { LastWriterMap } from '../values/last-writer-map.ts'
 import { decodeValue, encodeWritten } from '../values/msgpack.ts'
 import type { OrSet } from '../values/or-set.ts'
-import { encodesSameValue, hasChanged } from '../values/own-copies.ts'
+import { hasChanged, isUnchangedCopy } from '../values/own-copies.ts'
 import { NAME, type Register, register } from '../values/register.ts'
 import { surplusOfDelete } from './arguments.ts'
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
@@ -188,7 +188,7 @@ function valueKey(
   /** Throws for the frozen default itself, as `Register.set` does for the stored object. */
   const assertNotDefault = (state: Register<unknown>, value: unknown): void => {
     if (!fallback || writtenIn(state) !== fallback || typeof value !== 'object' || !Object.isFrozen(value)) return
-    if (compareBytes(encodeWritten(value), fallback.bytes!) === 0) assertNotStoredObject(value, fallback)
+    if (equalBytes(encodeWritten(value), fallback.bytes!)) assertNotStoredObject(value, fallback)
   }
   /** Returns the edit for what an update function has returned for `current`, or `state` to write nothing. */
   const editFor = (state: Register<unknown>, current: unknown, result: unknown, ttlMs?: number): Register<unknown> => {
@@ -205,7 +205,7 @@ function valueKey(
     const edit = state.set(value, { ttlMs })
     use(edit)
     const bytes = edit.written!.bytes!
-    const isSame = Object.is(value, current) ? encodesSameValue(bytes, stored) : compareBytes(bytes, stored) === 0
+    const isSame = Object.is(value, current) ? isUnchangedCopy(bytes, stored) : equalBytes(bytes, stored)
     return isSame ? state : edit
   }
   const key: TypedKey<unknown> = {
@@ -275,14 +275,20 @@ function trackParts(value: unknown, parts: object[] = []): object[] {
   return parts
 }
 
+/** Like `Object.values(part).includes(child)`, without an array for each part of a large value. */
+function hasChild(part: object, child: unknown): boolean {
+  if (Array.isArray(part)) return part.includes(child)
+  if (!(part instanceof Uint8Array)) for (const name in part) if ((part as never)[name] === child) return true
+  return false
+}
+
 /**
  * Throws VALUE_INVALID if a function has returned a piece of its argument, the first of `parts`, or has changed it and
  * returned a primitive. A piece is refused even without a change, as after sorting a list that was sorted already.
  */
 function assertChangeReturned(name: string, stored: Uint8Array, parts: readonly object[], result: unknown): void {
   if (parts.length === 0 || result === parts[0]) return
-  const has = (part: object): boolean =>
-    part === result || (!(part instanceof Uint8Array) && Object.values(part).includes(result))
+  const has = (part: object): boolean => part === result || hasChild(part, result)
   if (Object(result) === result ? !spliced.has(result!) && !parts.some(has) : !hasChanged(parts[0]!, stored)) return
   throw new KvError(
     'VALUE_INVALID',

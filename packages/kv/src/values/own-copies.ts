@@ -1,10 +1,22 @@
 /** The mutable copies that one call of an update function gets of the entries that it reads. */
-import { compareBytes } from '@hearsay/encoding/internal'
+import { equalBytes } from '@hearsay/encoding/internal'
 import { decodeValue, encodeBriefly, encodeStored } from './msgpack.ts'
 
 /** Whether `encoded` is the encoding of what `stored` decodes to, which differs from `stored` for a small `bigint`. */
-export const encodesSameValue = (encoded: Uint8Array, stored: Uint8Array): boolean =>
-  compareBytes(encoded, stored) === 0 || compareBytes(encoded, encodeStored(decodeValue(stored))) === 0
+const encodesSameValue = (encoded: Uint8Array, stored: Uint8Array): boolean =>
+  equalBytes(encoded, stored) || equalBytes(encoded, encodeStored(decodeValue(stored)))
+
+const INT64_TAG = 0xd3
+
+/**
+ * Whether a copy of `stored` that encodes as `encoded` is unchanged. Decoding is needed only if the first difference is
+ * a 64-bit integer, which may be a `bigint` that was read as a number.
+ */
+export function isUnchangedCopy(encoded: Uint8Array, stored: Uint8Array): boolean {
+  let at = 0
+  while (at < stored.length && encoded[at] === stored[at]) at++
+  return at === stored.length || (stored[at] === INT64_TAG && encodesSameValue(encoded, stored))
+}
 
 /** Whether a copy no longer has the value that `bytes` encode. */
 export function hasChanged(value: object, bytes: Uint8Array): boolean {
@@ -51,7 +63,7 @@ export class OwnCopies {
    * entry. `bytesIn` returns the encoding of an entry of the result.
    */
   hasLostChange(bytesIn: (name: string) => Uint8Array | undefined): boolean {
-    const isLost = ({ value, name, bytes }: Link): boolean => hasChanged(value, bytes) && bytesIn(name) === bytes
+    const isLost = ({ value, name, bytes }: Link): boolean => bytesIn(name) === bytes && hasChanged(value, bytes)
     // An object such as `{ ...copy }` shares parts with the copy, and no later `set` can have stored a change to them.
     const isLate = this.#lastSet !== undefined && isLost(this.#lastSet)
     for (const read of this.#reads?.values() ?? [])
