@@ -243,7 +243,7 @@ export class FieldWriter {
     this.#tag(field, WireType.bytes)
     const size = textSize(value)
     writeUvarint(this.#out, size)
-    this.#out.fill(size, (target, offset) => writeText(target, offset, value))
+    this.#out.seek(writeText(this.#out.claim(size), this.#out.size, value))
   }
 
   bytes(field: number, value: Uint8Array): void {

@@ -21,7 +21,7 @@ export function encodeText(text: string): Uint8Array {
 }
 
 /** Returns a string as a receiver would decode it. Only strings with lone surrogates can change in that round trip. */
-export const asReceived = (text: string): string => (/\p{Surrogate}/u.test(text) ? decodeText(encodeText(text)) : text)
+export const asReceived = (text: string): string => (text.isWellFormed() ? text : decodeText(encodeText(text)))
 
 /**
  * Like {@link encodeText}, but writes {@link textSize} bytes into `target` at `offset`. Returns the offset after them.

@@ -67,10 +67,10 @@ describe.each(edits.map(([type, edit]) => [type.codecId, type, edit] as const))(
 
 it.each([60, 100, 500, 600])('decodes registers of %i bytes into copies that retain at most 2 KiB each', (size) => {
   const texts = Array.from({ length: 50 }, (_, index) => String(index).padEnd(size, '.'))
-  const decoded = texts.map((text) => {
-    const bytes = Buffer.from(
-      register.encode(register.merge(register.empty(), register.empty().set(text), asUnixMs(1), 'a').state),
-    )
+  const encoded = texts.map((text) =>
+    Buffer.from(register.encode(register.merge(register.empty(), register.empty().set(text), asUnixMs(1), 'a').state)),
+  )
+  const decoded = encoded.map((bytes) => {
     const state = register.decode(bytes)
     bytes.fill(0)
     return state

@@ -165,6 +165,16 @@ export class KvMachine {
     return next
   }
 
+  /** The monotonic time of the latest input. Its effects use it, which saves reading the clock for each. */
+  get now(): number {
+    return this.#replica.now
+  }
+
+  /** The wall-clock time of the latest input. */
+  get wallNow(): UnixMs {
+    return this.#replica.wallNow
+  }
+
   /** Whether a key must get a `use-hints` input before it is edited. */
   needsPreparing(key: string, wallNow: UnixMs): boolean {
     return this.restorer.unmerged.hasHints || this.table.needsSweep(key, wallNow)

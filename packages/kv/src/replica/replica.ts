@@ -194,7 +194,7 @@ export class Replica {
     if (!received) this.foreign.edited(key, names, current)
     if (payload !== undefined) {
       const { version } = entry
-      const part = rules.coalescible(entry, change)
+      const part = received ? undefined : rules.coalescible(entry, change)
       const item = { key, names, version, class: broadcastClass, payload, part } // mutant: spread-change
       this.effects.push({
         kind: 'broadcast',

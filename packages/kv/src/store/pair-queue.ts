@@ -34,7 +34,9 @@ export interface QueuedPair extends RemotePair {
   /** The group of arrivals that the pair belongs to. Used only by `Receiver`. */
   readonly arrivals?: Arrivals
   /** Set for a pair received over a connection. Called with true if the pair was accepted in full. */
-  readonly onDone?: ((isAccepted: boolean) => void) | undefined
+  readonly onDone?: ((isAccepted: boolean, position: number) => void) | undefined
+  /** The position of such a pair in its batch. */
+  readonly position?: number
 }
 
 /** How a pair reached this store. `anti-entropy` is the repair that belongs to direct replication. */

@@ -277,6 +277,11 @@ export class Receiver {
     const done = (): void => {
       if (--waitingCount === 0) onMerged?.(refused)
     }
+    const onDone = (isAccepted: boolean, position: number): void => {
+      if (!isAccepted) refused.push(position)
+      done()
+    }
+    const channel = source === 'repair' ? 'full-state' : 'broadcast'
     this.#read({
       reader,
       sizeBytes,
@@ -284,22 +289,21 @@ export class Receiver {
       onPair: (pair) => {
         const position = count++ + reader.skippedCount
         waitingCount++
-        const onDone = (isAccepted: boolean): void => {
-          if (!isAccepted) refused.push(position)
-          done()
-        }
-        const channel = source === 'repair' ? 'full-state' : 'broadcast'
-        const item = {
+        const { message } = reader
+        // `digest` is assigned later, and adding a property would change the shape of every item.
+        const item: QueuedPair = {
           pair,
           channel,
           source,
           member,
-          message: reader.message,
+          message,
           arrivals,
           onDone,
+          position,
           isDisseminated,
-        } as const
-        if (!this.#queue(item)) onDone(false)
+          digest: undefined,
+        }
+        if (!this.#queue(item)) onDone(false, position)
       },
       onEnd: () => {
         const { fault } = reader
@@ -460,7 +464,7 @@ export class Receiver {
       this.#recentOrder.push(digest)
       if (this.#recent.size > MAX_RECENT_CHANGES) this.#recent.delete(this.#recentOrder.shift()!)
     }
-    item.onDone?.(isAccepted)
+    item.onDone?.(isAccepted, item.position!)
     this.#done(item.arrivals)
   }
 

@@ -215,7 +215,7 @@ export class Subscribers {
   }
 
   #publish(note: ChangeNote): void {
-    for (const stream of this.#watchers.of(note.key)) stream.push(note)
+    if (this.watcherCount > 0) for (const stream of this.#watchers.of(note.key)) stream.push(note)
     try {
       this.onChange?.(note)
     } catch (error) {

@@ -76,8 +76,9 @@ export class Dissemination {
   readonly #tree: BroadcastTree
   readonly #recent = new RecentChanges()
   #outgoing: Outgoing[] = []
-  /** The last change of each key in `#outgoing`. */
+  /** The last change of each key among the first `#indexedCount` of `#outgoing`. Only confirmations need it. */
   readonly #lastOutgoing = new Map<string, Outgoing>()
+  #indexedCount = 0
   #unrouted: KvBroadcast[] = []
   /** Changes that arrived only with a catch-up. */
   readonly #missed: KvBroadcast[] = []
@@ -115,12 +116,13 @@ export class Dissemination {
   disseminate(
     { key, names, version, class: broadcastClass, payload, part }: KvBroadcast,
     source: ChangeSource,
+    now: number,
     isDisseminated = false,
   ): void {
     // Only the next batch needs the decoded change. Retaining its objects for gossip would dominate the cost of garbage
     // collection.
     const change = { key, names, version, class: broadcastClass, payload }
-    const { gossip, scheduleAntiEntropy, system } = this.#options
+    const { gossip, scheduleAntiEntropy } = this.#options
     if (change.payload.length > MAX_PAIR_BYTES) this.#sendOversized(change, source)
     else if (source === 'repair') {
       // Our peers may have missed the change too. Anti-entropy detects that without sending the whole value to each of
@@ -144,7 +146,7 @@ export class Dissemination {
       }
       // mutant: also-gossip
       if (this.#links.hasGossipOnlyMember) gossip(change)
-      else this.#recent.add(change, system.now())
+      else this.#recent.add(change, now)
     }
   }
 
@@ -229,6 +231,8 @@ export class Dissemination {
   }
 
   isInNextBatch({ key, payload }: Packable): boolean {
+    for (const each of this.#outgoing.slice(this.#indexedCount)) this.#lastOutgoing.set(each.key, each)
+    this.#indexedCount = this.#outgoing.length
     const outgoing = this.#lastOutgoing.get(key)
     return outgoing !== undefined && Buffer.compare(outgoing.payload, payload) === 0
   }
@@ -293,9 +297,7 @@ export class Dissemination {
 
   #broadcast(change: KvBroadcast, part: ChangedPart | undefined): void {
     const { key, payload } = change
-    const outgoing = { key, payload, part, change, requests: [], writeCount: this.#options.log.count }
-    this.#outgoing.push(outgoing)
-    this.#lastOutgoing.set(key, outgoing)
+    this.#outgoing.push({ key, payload, part, change, requests: [], writeCount: this.#options.log.count })
     this.#flushSoon()
   }
 
@@ -319,6 +321,7 @@ export class Dissemination {
     this.#unrouted = []
     this.#requests = []
     this.#lastOutgoing.clear()
+    this.#indexedCount = 0
     this.#cancelFlush?.()
     this.#cancelFlush = undefined
     this.#flushedAt = this.#options.system.now()
@@ -360,7 +363,7 @@ export class Dissemination {
         },
       }
       const recipients = this.#tree.broadcast(batch, [this.#links.overlay.everyone])
-      for (const request of requests.flat()) if (!recipients.has(request.member)) unsent.push(request)
+      for (const own of requests) for (const request of own) if (!recipients.has(request.member)) unsent.push(request)
     }
   }
 

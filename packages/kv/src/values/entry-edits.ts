@@ -1,9 +1,10 @@
 /** How an update function reads and sets a last-writer-wins entry: the value of a register, or one entry of a map. */
-import { compareBytes } from '@hearsay/encoding/internal'
+import type { BytePages } from '@hearsay/encoding'
+import { equalBytes } from '@hearsay/encoding/internal'
 import { lifetimeOf, type WriteOptions } from './common.ts'
 import { assertNotStoredObject, type UpdateCall, use } from './drafts.ts'
 import { Written } from './lww-value.ts'
-import { encodeWritten } from './msgpack.ts'
+import { encodeBriefly, encodeWritten } from './msgpack.ts'
 
 type Found = Written<unknown> | undefined
 
@@ -28,23 +29,24 @@ export function readEntry<T>(state: object, name: string, found: Written<T> | un
 function isProvisional({ newcomer, doubts, hasFoundEmpty }: UpdateCall, name: string, bytes: Uint8Array): boolean {
   if (newcomer === undefined || !(hasFoundEmpty || doubts?.has(name))) return false
   const found = doubts?.get(name)
-  if (found?.bytes === undefined || compareBytes(found.bytes, bytes) === 0) return true
+  if (found?.bytes === undefined || equalBytes(found.bytes, bytes)) return true
   // Once a member has peers, a change to a provisional value is ordered among theirs by its time.
   return found.isProvisional && !newcomer.hasHadPeer
 }
 
-/** Returns the edit that sets an entry of `state`. Throws VALUE_INVALID. */
+/** Returns the edit that sets an entry of `state`, whose bytes may be a view of `pages`. Throws VALUE_INVALID. */
 export function entryEdit<T>(
   state: object,
   name: string,
   before: Written<T> | undefined,
   value: T,
   options: WriteOptions,
+  pages?: BytePages,
 ): Written<T> {
-  const bytes = encodeWritten(value)
+  const bytes = pages ? pages.copy(encodeBriefly(value)) : encodeWritten(value)
   const ttlMs = lifetimeOf(options)
   const call = use(state)
-  const isSame = ttlMs === undefined && before?.bytes !== undefined && compareBytes(before.bytes, bytes) === 0
+  const isSame = ttlMs === undefined && before?.bytes !== undefined && equalBytes(before.bytes, bytes)
   if (call && isSame) assertNotStoredObject(value, before)
   call?.copies.noteSet(name, value, bytes)
   const isRewrite = isSame && before.expiresAtMs === undefined && (before.isStamped || before.isRewrite)

@@ -16,6 +16,13 @@ import type { BuiltIn } from './traits.ts'
 
 /** The name of the only part of a register. */
 export const NAME = 'value'
+const NAMES: readonly string[] = [NAME]
+
+/**
+ * Holds the bytes of registers, because a buffer for each costs more than encoding or decoding it. Most are dropped
+ * right after their merge. The pages are small, since a register that stays decoded retains its whole page.
+ */
+const pages = new BytePages(2048)
 
 /** A last-writer-wins register. Immutable: `set` and `clear` return a new register. */
 export class Register<T> {
@@ -64,7 +71,7 @@ export class Register<T> {
   set(value: T, options: WriteOptions = {}): Register<T> {
     assertOptionsObject('set()', options, 'set(value, { ttlMs })')
     const { written } = editable(this)
-    return editResult<Register<T>>(this, new Register(entryEdit(this, NAME, written, value, options)))
+    return editResult<Register<T>>(this, new Register(entryEdit(this, NAME, written, value, options, pages)))
   }
 
   /** Returns a register without a value. Throws VALUE_INVALID for one that was read from the store. */
@@ -120,12 +127,6 @@ function dropTombstones(state: Any, olderThan: UnixMs | undefined): Trimmed<Any>
   return { state, removedCount: 0, remainingCount: state.written?.tombstoneCount ?? 0 }
 }
 
-/**
- * Holds the bytes of decoded registers, because a buffer for each costs more than the rest of the decoding. Most are
- * dropped right after their merge. The pages are small, since a register that stays decoded retains its whole page.
- */
-const pages = new BytePages(2048)
-
 function decode(bytes: Uint8Array): Any {
   const fields = decodeData(bytes, invalidValue, pages)
   if (!Array.isArray(fields)) throw new KvError('VALUE_INVALID', 'not a register')
@@ -140,7 +141,7 @@ const type: RegisterType<PlainValue> = {
   decode,
   merge,
   replace,
-  names: ({ written }) => (written === undefined ? [] : [NAME]),
+  names: ({ written }) => (written === undefined ? [] : NAMES),
   dropTombstones,
   writtenAfter: (state, time, wallNow) =>
     state.written?.writtenAfter(time, wallNow) === state.written ? state : empty,
