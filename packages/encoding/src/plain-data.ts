@@ -2,7 +2,7 @@
  * The MessagePack codec for plain data. Each function tries a single fast pass first. Invalid, unusual and very large
  * values go to the reference codec, so a getter in a value may be read more than once.
  */
-import type { BytePages } from './bytes.ts'
+import type { BytePages, ByteWriter } from './bytes.ts'
 import { fastDecode } from './plain-data/fast-decoder.ts'
 import { BUFFER_FULL, fastEncode } from './plain-data/fast-encoder.ts'
 import { Preparation } from './plain-data/prepare.ts'
@@ -76,10 +76,17 @@ export function encodePooledData(value: unknown, path: string, invalid: InvalidD
   return new Uint8Array(slabBuffer, start, end - start)
 }
 
+/** Like {@link encodeData}, but appends to `out`. A value that fits into its free space is not copied. */
+export function appendData(out: ByteWriter, value: unknown, path: string, invalid: InvalidData): void {
+  const end = isEncoding ? BUFFER_FULL : encodeExclusively(value, out.claim(0), out.size)
+  if (end < 0) out.bytes(encodeData(value, path, invalid))
+  else out.seek(end)
+}
+
 function encodeExclusively(value: unknown, shared: Uint8Array, offset: number): number {
   isEncoding = true
   try {
-    return fastEncode(value, shared, offset, shared.length, 0)
+    return fastEncode(value, shared, offset, Math.min(shared.length, offset + MAX_FAST_BYTES), 0)
   } finally {
     isEncoding = false
   }

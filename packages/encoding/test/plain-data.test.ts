@@ -1,13 +1,22 @@
 /** Tests the mechanisms specific to the codec's fast paths: shared buffers, caches and size limits. */
 import { describe, expect, it } from 'vitest'
-import { fromHex, toHex } from '../src/index.ts'
+import { ByteWriter, fromHex, toHex } from '../src/index.ts'
 import { fastDecode } from '../src/plain-data/fast-decoder.ts'
 import { referenceEncode } from '../src/plain-data/reference.ts'
-import { assertData, decodeData, encodeData, encodePooledData } from '../src/plain-data.ts'
+import { appendData, assertData, decodeData, encodeData, encodePooledData } from '../src/plain-data.ts'
 
 const invalid = (message: string): Error => new Error(message)
 
+/** Appends to a writer that has a byte already, and room for small values only. */
+const appended: typeof encodeData = (value, path, invalid) => {
+  const out = new ByteWriter(64)
+  out.u8(0)
+  appendData(out, value, path, invalid)
+  return out.since(1)
+}
+
 describe.each([
+  ['appendData', appended],
   ['encodeData', encodeData],
   ['encodePooledData', encodePooledData],
 ])('%s', (_, encode) => {

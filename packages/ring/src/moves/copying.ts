@@ -1,5 +1,6 @@
 /** Copies items between two instances, in batches that the receiver asks for. */
-import { decodeData, encodePooledData } from '@hearsay/encoding/plain-data'
+import { ByteWriter } from '@hearsay/encoding'
+import { appendData, decodeDataRange } from '@hearsay/encoding/plain-data'
 import { codeOf, detached, droppable, isThenable, messageOf } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { KeyRanges } from '../lookup/range-set.ts'
@@ -61,23 +62,28 @@ export class Cursors {
   }
 
   async #nextBatch(cursor: Cursor): Promise<Batch> {
-    const items = cursor.next ? [cursor.next] : []
-    let sizeBytes = cursor.next?.length ?? 0
-    let isLast = false
+    const large = cursor.next
     cursor.next = undefined
-    while (sizeBytes < MAX_BATCH_BYTES && items.length < MAX_BATCH_ITEMS && !isLast && !cursor.next) {
+    if (large) return { bytes: large, sizes: [large.length], isLast: false }
+    // There is room for the item that fills the batch, so that it is encoded in place too.
+    const out = new ByteWriter(2 * MAX_BATCH_BYTES)
+    const sizes: number[] = []
+    while (out.size < MAX_BATCH_BYTES && sizes.length < MAX_BATCH_ITEMS) {
       const result = cursor.iterator.next()
       const { done, value } = isThenable(result) ? await result : result
-      isLast = done === true
-      if (isLast) break
-      const item = encodePooledData(value, 'an item', invalidItem)
-      if (item.length > MAX_ITEM_BYTES) throw invalidItem(`an item has more than ${MAX_ITEM_BYTES} bytes`)
-      if (item.length > MAX_BATCH_BYTES && items.length > 0) cursor.next = item
-      else items.push(item)
-      sizeBytes += item.length
+      if (done === true) return { bytes: out.since(0), sizes, isLast: true }
+      const start = out.size
+      appendData(out, value, 'an item', invalidItem)
+      const size = out.size - start
+      if (size > MAX_ITEM_BYTES) throw invalidItem(`an item has more than ${MAX_ITEM_BYTES} bytes`)
+      if (size > MAX_BATCH_BYTES && start > 0) {
+        cursor.next = out.since(start)
+        out.seek(start)
+        break
+      }
+      sizes.push(size)
     }
-    const bytes = items.length === 1 ? items[0]! : Buffer.concat(items)
-    return { bytes, sizes: items.map(({ length }) => length), isLast }
+    return { bytes: out.since(0), sizes, isLast: false }
   }
 
   closeAll(): void {
@@ -203,7 +209,7 @@ export class Pull {
       let end = 0
       const items = sizes.map((size) => {
         end += size
-        return decodeData(bytes.subarray(end - size, end), invalidItem)
+        return decodeDataRange(bytes, end - size, end, invalidItem)
       })
       await detached(() => this.#hooks.write(items))
     } catch (error) {

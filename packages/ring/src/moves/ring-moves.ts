@@ -173,10 +173,10 @@ export class RingMoves {
     const { move, seats = [] } = link.layout ?? {}
     const isWaiting = (id: string): boolean => id !== move?.id && link.routeTo(id) !== undefined
     const entries = link.host.view().instances
-    const empty = entries.filter(({ versions }) => handoverIn(versions) === NO_DATA).map(({ id }) => id)
-    const unavailable = seats.filter(({ id, isLacking }) => isLacking || empty.includes(id) || !link.routeTo(id))
+    const empty = new Set(entries.filter(({ versions }) => handoverIn(versions) === NO_DATA).map(({ id }) => id))
+    const unavailable = seats.filter(({ id, isLacking }) => isLacking || empty.has(id) || !link.routeTo(id))
     const status = {
-      waiting: empty.filter(isWaiting),
+      waiting: [...empty].filter(isWaiting),
       unavailable: unavailable.map(({ id }) => id).filter((id) => move?.kind !== 'join' || id !== move.id),
     }
     if (!move) return status
