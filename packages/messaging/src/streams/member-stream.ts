@@ -13,6 +13,11 @@ import { ReceiveWindow, SendWindow } from './windows.ts'
 
 /** The bytes after which a writer yields to the event loop, so that a transfer does not delay requests. */
 const TURN_BYTES = 128 * 1024
+/**
+ * The least that a record counts toward {@link TURN_BYTES}, because each costs a cipher and a system call. The rest of a
+ * burst of small writes then waits in the stream's buffer, and leaves as one record.
+ */
+const MIN_TURN_BYTES_PER_RECORD = 16 * 1024
 /** The default of Node.js 22. With the 16 KiB of Node.js 20, `pipe` would pause after every read of a socket. */
 const HIGH_WATER_BYTES = 64 * 1024
 /** How long a write to a peer that is gone waits for the reader, which may itself be waiting for that write. */
@@ -142,7 +147,7 @@ export class MemberStream extends Duplex {
       const body = writing.bytes.subarray(0, length)
       writing.bytes = writing.bytes.subarray(length)
       this.#sentBytes += length
-      this.#turnBytes += length
+      this.#turnBytes += Math.max(length, MIN_TURN_BYTES_PER_RECORD)
       if (this.#turnBytes >= TURN_BYTES) this.#system.afterIo(this.#nextTurn)
       this.#channel.send(RecordType.data, body)
     }

@@ -332,3 +332,15 @@ describe("a stream to a key's owner", () => {
     await cluster.finish(leaving)
   })
 })
+
+it('sends a burst of small writes in a few records, in order', async () => {
+  const { cluster, ends } = await pair()
+  const { near, far } = await ends()
+  const lines = upTo(1000).map((index) => `${index}\n`)
+  const chunks: string[] = []
+  far.on('data', (chunk) => chunks.push(String(chunk)))
+  for (const line of lines) near.write(line)
+  await cluster.wait(100)
+  expect(chunks.join('')).toBe(lines.join(''))
+  expect(chunks.length).toBeLessThan(20)
+})
