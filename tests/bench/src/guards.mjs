@@ -5,7 +5,8 @@
  * @typedef {object} Aim
  * @property {number} [most]
  * @property {number} [least]
- * @property {number} [guard] The bound beyond which a miss is a regression, if the default does not suit the row.
+ * @property {number | null} [guard] The bound beyond which a miss is a regression, if the default does not suit the row.
+ *   With `null`, a miss is only printed, because the figure depends more on the machine than on the code.
  * @property {boolean} [isAbsolute] Whether the bounds apply to our own figure even though the row has a ratio.
  */
 
@@ -31,7 +32,7 @@ function isWithin(row, bound) {
 }
 
 const missesAim = (row) => row.aim !== undefined && !isWithin(row, boundOf(row))
-const missesGuard = (row) => !isWithin(row, guardOf(row))
+const missesGuard = (row) => (row.aim.guard === null ? !Number.isFinite(figureOf(row)) : !isWithin(row, guardOf(row)))
 
 function format(row, value) {
   const unit = isAbsolute(row) ? row.unit : '×'
@@ -50,7 +51,10 @@ export function verdictOf(row) {
   return missesAim(row) ? `no, ${formatGuard(row)}` : 'yes'
 }
 
-const formatGuard = (row) => `${missesGuard(row) ? 'BEYOND' : 'within'} the guard of ${format(row, guardOf(row))}`
+const formatGuard = (row) =>
+  row.aim.guard === null
+    ? 'no guard'
+    : `${missesGuard(row) ? 'BEYOND' : 'within'} the guard of ${format(row, guardOf(row))}`
 
 const nameOf = ({ group, measurement, system, members, name, item, operation, what, other }) =>
   [group, measurement, system, members && `${members} members`, name, item, operation, what, other]

@@ -6,7 +6,7 @@
 //   npm run bench -- --failover [--quick] [--json] [--write]
 //   npm run bench -- --large-state
 //   npm run bench -- --deletion-log
-//   npm run bench -- --release [--quick]
+//   npm run bench -- --release [--only key.set,request] [--quick]
 //   npm run bench -- --handover [--only throughput] [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --start [--quick] [--json] [--write]
 //   npm run bench -- --change-path [--checkout DIR] [--json]

@@ -55,7 +55,11 @@ export async function encryptedRegisters(size) {
   const runs = await runRegisters('encrypted', { ...size, keys })
   const title = 'register with encryptionKeys'
   const other = `${yjs}, unencrypted`
-  return [writeRow(title, keys, runs, { other }), joinRow(title, keys, runs, { other }), ...turnRows(title, runs)]
+  return [
+    writeRow(title, keys, runs, { other, aim: registerAims.write }),
+    joinRow(title, keys, runs, { other, aim: registerAims.join }),
+    ...turnRows(title, runs),
+  ]
 }
 
 function rowsOf(kind, keys, runs) {
@@ -85,7 +89,8 @@ const turnRows = (title, runs) =>
     what: `${title}: longest turn of the ${role}`,
     unit: 'ns',
     ours: median(runs.map(({ turns }) => turns[role])),
-    aim: { most: 50e6 },
+    // One collection of the old generation can take as long as the aim allows.
+    aim: { most: 50e6, guard: 100e6 },
   }))
 
 async function runRegisters(system, size) {

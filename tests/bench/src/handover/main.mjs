@@ -15,10 +15,12 @@ const page = join(root, 'tests', 'measurements', 'handover.md')
 const MIB = 2 ** 20
 const ROUNDS = 7
 const REST_MS = 1500
-const SOCKET_BYTES = 256 * MIB
+/** The socket sends as much as the move, but at least this, so that its transfer is long enough to be timed. */
+const MIN_SOCKET_BYTES = 64 * MIB
+/** The guards are for the CPU time of both sides, relative to the socket's. */
 const SIZES = [
-  { label: '100 B', valueBytes: 74, count: 300_000 },
-  { label: '100 kB', valueBytes: 100_000, count: 2500 },
+  { label: '100 B', valueBytes: 74, count: 300_000, guard: 30 },
+  { label: '100 kB', valueBytes: 100_000, count: 2500, guard: 20 },
 ]
 
 /** Prints or writes a table, and resolves with its rows. */
@@ -26,13 +28,14 @@ export async function handover({ only, quick, json, write, profile }) {
   const measures = Object.entries({ throughput, latency }).filter(([name]) => !only || only.includes(name))
   if (measures.length === 0) throw new Error(`nothing is called ${only[0]}`)
   const rounds = quick ? 1 : ROUNDS
+  const sizes = SIZES.map((size) => ({ ...size, count: quick ? size.count / 5 : size.count }))
   const machine = `${cpus().length} × ${cpus()[0]?.model}, with a load of ${loadavg()[0].toFixed(1)} before`
   const about = `Node ${process.versions.node}; ${machine}; ${rounds} rounds.`
   await ourSide()
   const flags = profile ? ['--cpu-prof', `--cpu-prof-dir=${profile}`] : []
   const rows = []
   for (const [, measure] of measures)
-    for (const size of SIZES) rows.push(...(await withProcesses(flags, (start) => measure(start, size, rounds))))
+    for (const size of sizes) rows.push(...(await withProcesses(flags, (start) => measure(start, size, rounds))))
   if (json) for (const row of rows) console.log(JSON.stringify(row))
   else console.log([`${about}\n`, ...aligned(linesOf(rows), isNumber)].join('\n'))
   if (write) writePage(rows, about)
@@ -66,20 +69,20 @@ async function repeat(rounds, round) {
   return results.slice(1)
 }
 
-/** Asks the receiver for a transfer. Resolves with its MiB/s, and each side's CPU time per MiB in nanoseconds. */
+/** Asks the receiver for a transfer. Resolves with its MiB/s, and the CPU time of both sides per MiB in nanoseconds. */
 async function transfer(sender, receiver, line) {
   const cpuMs = () => Promise.all([sender, receiver].map(async (side) => Number(await side.ask('cpu'))))
   const beforeMs = await cpuMs()
   const { bytes, elapsedMs } = JSON.parse(await receiver.ask(line))
   const mebibytes = bytes / MIB
   const [senderNs, receiverNs] = (await cpuMs()).map((afterMs, side) => ((afterMs - beforeMs[side]) * 1e6) / mebibytes)
-  return { rate: (mebibytes * 1000) / elapsedMs, senderNs, receiverNs }
+  return { rate: (mebibytes * 1000) / elapsedMs, cpuNs: senderNs + receiverNs }
 }
 
 /** With two replicas, a second instance copies every item of the first, over one connection. */
-async function throughput(start, { label, valueBytes, count }, rounds) {
+async function throughput(start, { label, valueBytes, count, guard }, rounds) {
   const [server, client] = [start('handoverSocket'), start('handoverSocket')]
-  const port = await server.ask(`listen ${SOCKET_BYTES}`)
+  const port = await server.ask(`listen ${Math.max(count * valueBytes, MIN_SOCKET_BYTES)}`)
   const [sender, receiver] = await startMembers(start, 2, '2')
   await sender.ask('join')
   await sender.ask(`fill ${count} ${valueBytes}`)
@@ -92,9 +95,11 @@ async function throughput(start, { label, valueBytes, count }, rounds) {
   const of = (figure) => pairs.map(({ theirs, ours }) => ({ theirs: theirs[figure], ours: ours[figure] }))
   const other = 'TLS socket'
   return [
-    rowOf({ what: `move, items of ${label}`, other, unit: 'MiB/s', aim: { least: 0.5 } }, of('rate')),
-    rowOf({ what: `sender's CPU per MiB, items of ${label}`, other, unit: 'ns' }, of('senderNs')),
-    rowOf({ what: `receiver's CPU per MiB, items of ${label}`, other, unit: 'ns' }, of('receiverNs')),
+    rowOf({ what: `move, items of ${label}`, other, unit: 'MiB/s', aim: { least: 0.5, guard: null } }, of('rate')),
+    rowOf(
+      { what: `CPU of both sides per MiB, items of ${label}`, other, unit: 'ns', aim: { most: 2, guard } },
+      of('cpuNs'),
+    ),
   ]
 }
 
@@ -113,7 +118,12 @@ async function latency(start, { label, valueBytes, count }, rounds) {
     await joiner.ask('leave')
     return pair
   })
-  return [rowOf({ what: `p99 of calls, items of ${label}`, other: 'at rest', unit: 'ns', aim: { most: 2 } }, pairs)]
+  return [
+    rowOf(
+      { what: `p99 of calls, items of ${label}`, other: 'at rest', unit: 'ns', aim: { most: 2, guard: null } },
+      pairs,
+    ),
+  ]
 }
 
 function rowOf(row, pairs) {

@@ -2,7 +2,10 @@
 import { createInterface } from 'node:readline'
 import { counter, createNode, defineKey, lastWriterMap, orSet } from '@hearsay/node'
 
-const ROUND_MS = 200
+/** In CPU time, so that a busy machine neither shortens a round nor leaves its code unoptimized. */
+const ROUND_NS = 250e6
+const MAX_CALLS_PER_TURN = 256
+const LARGE_ENTRIES = 10_000
 
 const local = { bindAddress: '127.0.0.1', bindPort: 0 }
 const a = await createNode({ ...local, name: 'a' })
@@ -11,6 +14,9 @@ const plain = a.kv.key(defineKey<{ n: number }>('plain'))
 const map = a.kv.key(defineKey('map', { type: lastWriterMap<number>() }))
 const set = a.kv.key(defineKey('set', { type: orSet<number>() }))
 const count = a.kv.key(defineKey('count', { type: counter }))
+const record = a.kv.key(defineKey<Record<string, number>>('record'))
+const list = a.kv.key(defineKey<readonly { id: number; name: string }[]>('list'))
+const largeMap = a.kv.key(defineKey('large-map', { type: lastWriterMap<number>() }))
 const ring = a.ring('ring', { replicationFactor: 1 })
 const topic = a.topic('topic')
 const names = Array.from({ length: 128 }, (_, index) => `name-${index}`)
@@ -19,6 +25,7 @@ await b.topic('topic').subscribe(() => {})
 b.handle('echo', (body) => body)
 
 const nameOf = (n: number): string => names[n % names.length]!
+const ids = Array.from({ length: LARGE_ENTRIES }, (_, id) => id)
 const calls: Readonly<Record<string, (n: number) => unknown>> = {
   'key.set': (n) => plain.set({ n }),
   'key.update': (n) => plain.update((value) => ({ ...value, n })),
@@ -31,23 +38,41 @@ const calls: Readonly<Record<string, (n: number) => unknown>> = {
   'ring.replicas': (n) => ring.replicas(nameOf(n)),
   request: (n) => a.request('b', 'echo', { n }),
   'topic.publish': (n) => topic.publish({ n }),
+  'key.set and a request': (n) => plain.set({ n }).then(() => a.request('b', 'echo', { n })),
+  'key.set and whenPropagated': (n) => plain.set({ n }).then(() => a.kv.whenPropagated(plain.name)),
+  // The large values come last, because they are created by their first call and slow down every later push/pull.
+  'update of a large object': (n) =>
+    record.update((value) => ({ ...(value ?? Object.fromEntries(ids.map((id) => [`user-${id}`, id]))), n })),
+  'update of a large list': (n) =>
+    list.update((value = ids.map((id) => ({ id, name: nameOf(id) }))) => [...value.slice(1), { id: n, name: 'new' }]),
+  'update of a large map and whenPropagated': async (n) => {
+    await largeMap.update((value) =>
+      (value.size > 0 ? [n % LARGE_ENTRIES] : ids).reduce((all, id) => all.set(`user-${id}`, n), value),
+    )
+    await a.kv.whenPropagated(largeMap.name)
+  },
+}
+
+function cpuNs(): number {
+  const { user, system } = process.cpuUsage()
+  return 1000 * (user + system)
 }
 
 let made = 0
 /** Returns the processor time per call in nanoseconds, including the work of the receiving node. */
 async function round(call: (n: number) => unknown): Promise<number> {
-  const [first, endMs, before] = [made, performance.now() + ROUND_MS, process.cpuUsage()]
-  while (performance.now() < endMs) {
-    for (let index = 0; index < 256; index++) {
+  const [first, startNs] = [made, cpuNs()]
+  // The turns start small, so that a slow call does not overrun the round.
+  for (let size = 1; cpuNs() - startNs < ROUND_NS; size = Math.min(2 * size, MAX_CALLS_PER_TURN)) {
+    for (let index = 0; index < size; index++) {
       const result = call(made++)
       if (result instanceof Promise) await result
     }
     await new Promise(setImmediate)
   }
-  const { user, system } = process.cpuUsage(before)
-  return (1000 * (user + system)) / (made - first)
+  return (cpuNs() - startNs) / (made - first)
 }
 
 for await (const line of createInterface({ input: process.stdin }))
-  console.log(line === 'list' ? Object.keys(calls).join() : await round(calls[line]!))
+  console.log(line === 'list' ? JSON.stringify(Object.keys(calls)) : await round(calls[line]!))
 await Promise.all([a.close(), b.close()])

@@ -2,15 +2,20 @@
 
 import { join } from 'node:path'
 import { RELEASE } from '@hearsay/release/releases.mjs'
+import { compare } from '../messaging/contest.mjs'
+import { isNumber, linesOf } from '../messaging/page.mjs'
 import { startChild } from '../processes/child.mjs'
 import { bundleAt } from '../propagation/build.mjs'
-import { median, medianInterval } from '../statistics.mjs'
-import { aligned, amount } from '../table.mjs'
+import { aligned } from '../table.mjs'
 
 /** Each process compiles its code differently, so every pair of rounds runs in two new ones. */
-const PAIRS = 11
+const PAIRS = 7
+/** The first rounds of a call mostly time the compiler. */
+const WARM_UP_ROUNDS = 2
+const AIM = { most: 1.1, guard: 1.5 }
 
-export async function sinceRelease({ quick }) {
+/** Measures all calls, or those named in `only`. Prints a table, and resolves with its rows. */
+export async function sinceRelease({ only, quick }) {
   const release = RELEASE
   const outdir = join(import.meta.dirname, '..', '..', '.build', 'release')
   const sides = { released: release, current: undefined }
@@ -22,23 +27,21 @@ export async function sinceRelease({ quick }) {
   const pairsByCall = new Map()
   for (let index = 0; index < (quick ? 1 : PAIRS); index++) {
     const children = Object.keys(sides).map((side) => startChild(process.execPath, [join(outdir, side, 'calls.mjs')]))
-    for (const call of (await children[0].ask('list')).split(',')) {
+    for (const call of JSON.parse(await children[0].ask('list')).filter((name) => only?.includes(name) ?? true)) {
       const pair = []
       for (const side of index % 2 ? [0, 1] : [1, 0]) {
-        // The first round is a warm-up.
-        await children[side].ask(call)
+        for (let round = 0; round < WARM_UP_ROUNDS; round++) await children[side].ask(call)
         pair[side] = Number(await children[side].ask(call))
       }
       pairsByCall.set(call, [...(pairsByCall.get(call) ?? []), pair])
     }
     await Promise.all(children.map((child) => child.stop()))
+    if (pairsByCall.size === 0) throw new Error(`nothing is called ${only[0]}`)
   }
-  const rows = Array.from(pairsByCall, ([call, pairs]) => {
-    const ratios = pairs.map(([released, current]) => current / released)
-    const times = [0, 1].map((side) => amount(median(pairs.map((pair) => pair[side])), 'ns'))
-    const interval = medianInterval(ratios).map((ratio) => ratio.toFixed(2))
-    return [call, ...times, median(ratios).toFixed(2), interval.join(' – ')]
+  const rows = Array.from(pairsByCall, ([what, pairs]) => {
+    const [released, current] = [0, 1].map((side) => pairs.map((pair) => pair[side]))
+    return compare({ what, other: release, unit: 'ns', aim: AIM }, current, released)
   })
-  const headings = ['call', release, 'current', 'ratio', '95 % interval']
-  for (const line of aligned([headings, ...rows], (column) => column > 0)) console.log(line)
+  for (const line of aligned(linesOf(rows), isNumber)) console.log(line)
+  return rows
 }

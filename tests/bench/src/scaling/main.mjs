@@ -7,6 +7,7 @@ import { bundle, profileFlags } from '../messaging/build.mjs'
 import { takeTurns } from '../messaging/contest.mjs'
 import { startChild } from '../processes/child.mjs'
 import { median } from '../statistics.mjs'
+import { knownGuardOf } from './known-growth.mjs'
 import { print, writePage } from './page.mjs'
 
 const folder = join(import.meta.dirname, '..', '..', '.build', 'scaling')
@@ -18,6 +19,8 @@ const FACTOR = 10
 const SMALLEST = 3
 /** An operation may grow twice as much as its input and result do. */
 const MOST_EXCESS = 2
+/** Cache misses alone can cause an excess of 4. A pass over the collection causes one of about {@link FACTOR}. */
+const GUARDED_EXCESS = 6
 /** Page faults and garbage collection can triple a turn. The guard is half of a probe's timeout. */
 const TURN_AIM = { most: 50e6, guard: 250e6, isAbsolute: true }
 /** CPU time for all rounds of a slow operation. If one call takes longer, the first call is the figure. */
@@ -157,8 +160,9 @@ async function pacedRows(sides, { operation }, figures, { settleS, windowS }) {
 /** Adds the growth and its aim. Aims apply only to the full sizes. */
 function withGrowth(row, quick) {
   const expected = row.isWhole ? FACTOR : 1
-  // Cache misses alone can exceed the aim several times. The guard catches a further factor of the size.
-  const aim = quick ? undefined : { most: MOST_EXCESS * expected, guard: FACTOR * expected }
+  const aim = quick
+    ? undefined
+    : { most: MOST_EXCESS * expected, guard: knownGuardOf(row) ?? GUARDED_EXCESS * expected }
   return { ...row, ours: row.large, ratio: row.large / row.small, expected, aim }
 }
 

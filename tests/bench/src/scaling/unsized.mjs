@@ -1,10 +1,6 @@
 // The public calls, routes and commands that the table leaves out, by reason.
 
 export const unsized = {
-  'Not timed yet. It needs a ring with `handover`, which has at most 1,024 instances': [
-    'Ring.moveMetrics',
-    'Ring.moveStatus',
-  ],
   'It reads or sets a few fields, and no collection.': [
     'GET /live',
     'GET /api/v1/config',

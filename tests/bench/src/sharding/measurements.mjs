@@ -10,6 +10,13 @@ import { buildMember, until, withCluster, withPostgres } from './cluster.mjs'
 const HOSTS = 3
 /** A burst blocks the caller's event loop. On a busy machine, it would be declared dead, or its calls time out. */
 const BURST_SETTINGS = { tuning: { probe: { intervalMs: 0 } }, callTimeoutMs: 300_000 }
+/** Thirty hosts share the machine's cores and caches. A call that involved every host would take ten times as long. */
+const FIRST_CALL_AIM = { most: 2, guard: 4.5 }
+/**
+ * With 64 calls in flight, a host has about 20 keys for one commit, which is too few for the aim. The guard is the best
+ * that a commit for each key has reached.
+ */
+const STORAGE_AIM = { least: 3, guard: 1.3 }
 
 const column = (all, figure) => all.map((each) => each[figure])
 const total = (all) => all.reduce((sum, { calls }) => sum + calls, 0)
@@ -164,7 +171,7 @@ export const firstCall = ({ keys, rounds, warmUpRounds, manyHosts }) =>
       for (const { cluster, used } of Object.values(sides)) await cluster.assertCounted('sharding', used, used)
       return ['median', 'p99'].map((figure) => {
         const what = `first call to a key, ${manyHosts} hosts, ${figure}`
-        const row = { what, other: `${HOSTS} hosts`, unit: 'ns', aim: figure === 'median' ? { most: 2 } : undefined }
+        const row = { what, other: `${HOSTS} hosts`, unit: 'ns', aim: figure === 'median' ? FIRST_CALL_AIM : undefined }
         return compare(row, column(found.large, figure), column(found.small, figure))
       })
     }),
@@ -215,7 +222,7 @@ export const durable = ({ durableKeys, poolSizes, rounds, warmUpRounds, roundMs 
       const rows = [
         ...(await measure(`${what} to one key`, 1, { aim: { least: 5, guard: 5 } })),
         ...(await measure(`${what} to ${count(durableKeys)} keys`, durableKeys, {
-          aim: { least: isReadyMade ? 3 : 1 },
+          aim: isReadyMade ? STORAGE_AIM : { least: 1 },
         })),
       ]
       // The calls must be in the table, not only in the memory of the hosts.

@@ -13,9 +13,11 @@ import { aligned, markdown, withoutTargets } from '../table.mjs'
 const page = join(import.meta.dirname, '..', '..', '..', 'measurements', 'streams.md')
 const folder = join(import.meta.dirname, '..', '..', '.build', 'streams')
 const MIB = 2 ** 20
+/** The size of a log line or a small WebSocket frame. */
+const SMALL_WRITE_BYTES = 100
 
-const fullSize = { rounds: 7, bytes: 1024 * MIB, opens: 300, idleMs: 2000 }
-const quickSize = { rounds: 3, bytes: 128 * MIB, opens: 100, idleMs: 300 }
+const fullSize = { rounds: 7, bytes: 1024 * MIB, smallWrites: 200_000, opens: 300, idleMs: 2000 }
+const quickSize = { rounds: 3, bytes: 128 * MIB, smallWrites: 30_000, opens: 100, idleMs: 300 }
 
 /** Runs the measurements, and prints or writes a table. */
 export async function streams({ quick, json, write, profile }) {
@@ -62,7 +64,7 @@ async function measure(size, profile) {
   }
 }
 
-async function runRound({ sender, receiver }, { bytes, opens, idleMs }) {
+async function runRound({ sender, receiver }, { bytes, smallWrites, opens, idleMs }) {
   const ask = async (child, line) => Number(await child.ask(line))
   const cpuMs = async () => (await ask(sender, 'cpu-ms')) + (await ask(receiver, 'cpu-ms'))
   async function withCpu(line) {
@@ -71,11 +73,13 @@ async function runRound({ sender, receiver }, { bytes, opens, idleMs }) {
   }
   const open = await withCpu(`open ${opens}`)
   const transfer = await withCpu(`transfer ${bytes}`)
+  const small = await withCpu(`transfer ${smallWrites * SMALL_WRITE_BYTES} ${SMALL_WRITE_BYTES}`)
   return {
     openNs: open.ms * 1e6,
     openCpuNs: (open.cpuMs * 1e6) / opens,
     rate: bytes / 1000 / transfer.ms,
     transferCpuNs: transfer.cpuMs * 1e6,
+    smallCpuNs: (small.cpuMs * 1e6) / smallWrites,
     idleNs: (await ask(sender, `idle-requests ${idleMs}`)) * 1e6,
     busyNs: (await ask(sender, `busy-requests ${bytes}`)) * 1e6,
     senderMb: (await ask(sender, 'peak-bytes')) / 1e6,
@@ -91,15 +95,16 @@ function rowsOf([ours, tls], { bytes }) {
     return { what, other, unit, ours: median(own), theirs: median(theirs), ratio: median(ratios), interval, aim }
   }
   const besideTls = (what, field, unit, aim) => row(what, 'TLS', unit, column(ours, field), column(tls, field), aim)
-  const peak = (what, field) => row(what, 'TLS', 'MB', [ours.at(-1)[field]], [tls.at(-1)[field]], { most: 2 })
+  const peak = (what, field) => row(what, 'TLS', 'MB', [ours.at(-1)[field]], [tls.at(-1)[field]], { most: 2, guard: 3 })
   const p99 = 'p99 of requests during a transfer'
   return [
-    besideTls('throughput', 'rate', 'MB/s', { least: 0.8 }),
-    besideTls(`CPU time of both sides for ${bytes / MIB} MiB`, 'transferCpuNs', 'ns'),
-    besideTls('time to open', 'openNs', 'ns', { most: 0.5 }),
-    besideTls('CPU time of both sides to open and close', 'openCpuNs', 'ns'),
-    row(p99, 'no transfer', 'ns', column(ours, 'busyNs'), column(ours, 'idleNs'), { most: 2 }),
-    besideTls(p99, 'busyNs', 'ns'),
+    besideTls('throughput', 'rate', 'MB/s', { least: 0.8, guard: null }),
+    besideTls(`CPU time of both sides for ${bytes / MIB} MiB`, 'transferCpuNs', 'ns', { most: 1.25 }),
+    besideTls(`CPU time of both sides per write of ${SMALL_WRITE_BYTES} B`, 'smallCpuNs', 'ns', { most: 1.25 }),
+    besideTls('time to open', 'openNs', 'ns', { most: 0.5, guard: null }),
+    besideTls('CPU time of both sides to open and close', 'openCpuNs', 'ns', { most: 0.5 }),
+    row(p99, 'no transfer', 'ns', column(ours, 'busyNs'), column(ours, 'idleNs'), { most: 2, guard: null }),
+    besideTls(p99, 'busyNs', 'ns', { most: 1, guard: 3 }),
     peak('peak resident memory of the sender', 'senderMb'),
     peak('peak resident memory of the receiver', 'receiverMb'),
   ]

@@ -39,8 +39,8 @@ async function greeted(): Promise<Duplex> {
   return duplex
 }
 
-async function send(duplex: Duplex, bytes: number): Promise<void> {
-  for (let sent = 0; sent < bytes; sent += CHUNK.length) if (!duplex.write(CHUNK)) await once(duplex, 'drain')
+async function send(duplex: Duplex, bytes: number, chunk = CHUNK): Promise<void> {
+  for (let sent = 0; sent < bytes; sent += chunk.length) if (!duplex.write(chunk)) await once(duplex, 'drain')
   const received = Number(await text(duplex.end()))
   if (received !== bytes) throw new Error(`${received} of ${bytes} bytes have arrived`)
 }
@@ -85,10 +85,10 @@ answerLines({
     return String(quantiles(times)[0])
   },
   /** Returns the time of a transfer, in milliseconds. */
-  async transfer([bytes]) {
+  async transfer([bytes, writeBytes = CHUNK.length]) {
     const duplex = await greeted()
     const started = performance.now()
-    await send(duplex, Number(bytes))
+    await send(duplex, Number(bytes), CHUNK.subarray(0, Number(writeBytes)))
     return String(performance.now() - started)
   },
   'idle-requests': ([ms]) => requestsDuring(sleep(Number(ms))),

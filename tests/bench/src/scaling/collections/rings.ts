@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { encodePair } from '@hearsay/kv/src/replica/codec.ts'
-import { defineRequest, defineRing, type HearsayNode, type Ring } from '@hearsay/node'
+import { createNode, defineRequest, defineRing, type HearsayNode, memoryNetwork, type Ring } from '@hearsay/node'
 import { InstanceDesc, operations, PartitionRingDesc, partitionRingDesc, RingDesc, ringDesc } from '@hearsay/ring'
 import { InstanceState } from '@hearsay/ring/src/instances/instance-desc.ts'
 import { PartitionState, partition } from '@hearsay/ring/src/partitions/partition-ring-desc.ts'
@@ -61,6 +61,24 @@ async function largeRing(instances: number): Promise<LargeRing> {
 }
 
 export const rings: Collections = {
+  moves: {
+    items: 'ring instances with `handover`',
+    size: 30,
+    async prepare(size) {
+      // On this network, the first instance founds the ring without waiting for other members.
+      const node = await createNode({ transport: memoryNetwork(), logger: false })
+      const handover = { read: () => [], write() {}, drop() {} }
+      const store = defineRing('store', { replicationFactor: 3 })
+      const instances = Array.from({ length: size }, (_, at) => node.ring(store, { instanceId: `store-${at}` }))
+      for (const instance of instances) await instance.join({ keepOnLeave: false, handover })
+      const ring = instances[0]!
+      return whole({
+        ...monitoring(node),
+        '`Ring.moveStatus`': async () => assert.deepEqual((await ring.moveStatus())?.unavailable, []),
+        '`Ring.moveMetrics`': () => assert(ring.moveMetrics()?.status),
+      })
+    },
+  },
   instances: {
     items: 'ring instances',
     size: 1000,
