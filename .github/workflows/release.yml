@@ -35,7 +35,7 @@ jobs:
         with: { fetch-depth: 0 }
       - uses: actions/setup-node@v5
         with: { node-version: 26, package-manager-cache: false }
-      - run: npm install --global npm@11 "$(node -p "require('./package.json').packageManager")"
+      - run: npm install --global npm@12 "$(node -p "require('./package.json').packageManager")"
       - run: pnpm install --frozen-lockfile
       # What a git URL with #packed installs: docs/install.md.
       - run: pnpm run pack --branch packed && git push origin 'refs/heads/packed*:refs/heads/packed*'

@@ -10,8 +10,8 @@ import { assertLeaves, RESPOND } from './shutdown.mjs'
 
 /** The packages that {@link checkFrameworks} needs besides ours. */
 export const FRAMEWORK_PACKAGES = [
-  ...['express@5', 'fastify@5', 'hono@4', '@hono/node-server@2', 'socket.io@4'],
-  ...['common', 'core', 'platform-express', 'testing'].map((name) => `@nestjs/${name}@11`),
+  ...['express@5', 'fastify@5', 'hono@5', '@hono/node-server@2', 'socket.io@4'],
+  ...['common', 'core', 'platform-express', 'testing'].map((name) => `@nestjs/${name}@12`),
   ...['typescript@5', 'jest@30', 'ts-jest@29', '@types/jest@30', '@types/node@26'],
 ]
 

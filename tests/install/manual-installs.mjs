@@ -10,7 +10,7 @@ import { run } from '@hearsay/bootstrap/commands.mjs'
  * A major version stands for its newest release. 11.19.1 differs from the newest 11: it cannot build a git dependency
  * while an `.npmrc` sets `allow-scripts`.
  */
-const NPM_VERSIONS = ['10', '11.19.1', '11', '12']
+const NPM_VERSIONS = ['11.19.1', '11', '12']
 
 const INSTALL = /^npm (install|i|add)\b/
 /** A line that configures npm for the commands after it in the same block. */

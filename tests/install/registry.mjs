@@ -8,8 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { run } from '@hearsay/bootstrap/commands.mjs'
 import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
 
-/** Pinned, because later versions of Verdaccio need Node.js 22. */
-const VERDACCIO = 'verdaccio@6.8.0'
+const VERDACCIO = 'verdaccio@6.10.4'
 const START_TIMEOUT_MS = 120_000
 const INSTALL = ['install', '--no-audit', '--no-fund', '--loglevel=error']
 

@@ -7,10 +7,17 @@ import { run } from '@hearsay/bootstrap/commands.mjs'
 import { check } from '@hearsay/test-kit/reports/check.mjs'
 import { buildSync } from 'esbuild'
 
-const modules = { assert: 'node:assert', hearsay: '@hearsay/node', otel: '@opentelemetry/sdk-trace-node' }
+const SDK = { api: 'api', core: 'core', hooks: 'context-async-hooks', sdk: 'sdk-trace' }
+const modules = {
+  assert: 'node:assert',
+  hearsay: '@hearsay/node',
+  ...Object.fromEntries(Object.entries(SDK).map(([alias, name]) => [alias, `@opentelemetry/${name}`])),
+}
 const program = `
-const exporter = new otel.InMemorySpanExporter()
-new otel.NodeTracerProvider({ spanProcessors: [new otel.SimpleSpanProcessor(exporter)] }).register()
+const exporter = new sdk.InMemorySpanExporter()
+api.trace.setGlobalTracerProvider(new sdk.TracerProvider({ spanProcessors: [new sdk.SimpleSpanProcessor({ exporter })] }))
+api.context.setGlobalContextManager(new hooks.AsyncLocalStorageContextManager())
+api.propagation.setGlobalPropagator(new core.W3CTraceContextPropagator())
 async function main() {
   const transport = hearsay.memoryNetwork()
   const a = await hearsay.createNode({ name: 'a', transport })
@@ -31,8 +38,8 @@ main()
 export async function checkTracing(folder, layout) {
   const scope = join(folder, 'node_modules/@opentelemetry')
   mkdirSync(scope, { recursive: true })
-  const sdk = realpathSync(join(root, 'apps/node/node_modules', modules.otel))
-  symlinkSync(sdk, join(scope, 'sdk-trace-node'), 'junction')
+  for (const name of Object.values(SDK))
+    symlinkSync(realpathSync(join(root, 'tests/kit/node_modules/@opentelemetry', name)), join(scope, name), 'junction')
   const write = (file, line) =>
     writeFileSync(join(folder, file), Object.entries(modules).map(line).join('\n') + program)
   write('traced.mjs', ([name, module]) => `import * as ${name} from '${module}'`)

@@ -1,7 +1,7 @@
 // Installs the dependencies of a checkout, and therefore cannot use any of them.
 
 import { spawnSync } from 'node:child_process'
-import { existsSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readFileSync, statSync, utimesSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { root, say, withLock } from './checkout.mjs'
@@ -42,5 +42,7 @@ function runPnpm() {
   })
   if (error) say(`could not run npx: ${error.message}`)
   else if (status !== 0) say(`${packageManager} install ended with ${status ?? signal}; its output is above.`)
+  // pnpm does not write the file when it finds nothing to change.
+  else utimesSync(join(root, STAMP), new Date(), new Date())
   return status ?? 1
 }

@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs
 import { join, relative } from 'node:path'
 import { root } from './checkout.mjs'
 
-const pnpm = join(root, 'node_modules/pnpm/bin/pnpm.cjs')
+const pnpm = join(root, 'node_modules/pnpm/bin/pnpm.mjs')
 if (process.platform !== 'win32' && existsSync(pnpm)) {
   const below = (parent) => readdirSync(join(root, parent)).map((name) => join(parent, name))
   const folders = [

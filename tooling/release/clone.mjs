@@ -1,7 +1,6 @@
 // Builds packages in a package manager's temporary clone, where the user is waiting and nothing is cached. npm and Yarn
 // have installed only the root package there, which has every third-party package that the build of `@hearsay/daemon`
-// needs. Installing the workspace would add the dependencies of all tests. The root's `overrides` are for this install:
-// npm 10 crashes if an optional peer of Vite resolves to another version of Vitest.
+// needs. Installing the workspace would add the dependencies of all tests.
 
 import { existsSync, mkdirSync, symlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'

@@ -88,7 +88,7 @@ function stage() {
 
   const { packageManager } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   writeFileSync(join(work, 'package.json'), JSON.stringify({ private: true, packageManager }))
-  writeFileSync(join(work, 'pnpm-workspace.yaml'), 'packages: [packages/*]\nmanagePackageManagerVersions: false\n')
+  writeFileSync(join(work, 'pnpm-workspace.yaml'), 'packages: [packages/*]\npmOnFail: ignore\n')
   for (const settings of ['.changeset', '.npmrc'])
     if (existsSync(join(root, settings))) cpSync(join(root, settings), join(work, settings), { recursive: true })
 

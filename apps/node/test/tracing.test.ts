@@ -2,24 +2,16 @@
 // Method: the OpenTelemetry SDK with an exporter in memory, and members on loopback, whose sockets inherit the context
 // of their creator.
 import { text } from 'node:stream/consumers'
+import { startTracing, stopTracing } from '@hearsay/test-kit/tracing.ts'
 import { context, createContextKey, propagation, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api'
-import {
-  InMemorySpanExporter,
-  NodeTracerProvider,
-  type ReadableSpan,
-  SimpleSpanProcessor,
-  type SpanProcessor,
-} from '@opentelemetry/sdk-trace-node'
+import type { ReadableSpan, SpanProcessor } from '@opentelemetry/sdk-trace'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { defineRequest, defineRing, defineStream } from '../src/index.ts'
 import { soon, start } from './nodes.ts'
 
 function registerSdk(...more: SpanProcessor[]) {
-  const exporter = new InMemorySpanExporter()
-  new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter), ...more] }).register()
-  onTestFinished(() => {
-    for (const api of [trace, context, propagation]) api.disable()
-  })
+  const exporter = startTracing(...more)
+  onTestFinished(stopTracing)
   return (kind: SpanKind): ReadableSpan[] => exporter.getFinishedSpans().filter((span) => span.kind === kind)
 }
 

@@ -2,10 +2,11 @@
 /** @import { Post } from './rooms.js' */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 
 /**
  * @typedef {object} Driver
- * @property {(sql: string, values: unknown[]) => Promise<{ rows: unknown[], rowCount?: number | null }>} query
+ * @property {(sql: string, values: (string | number)[]) => Promise<{ rows: unknown[], rowCount?: number | null }>} query
  * @property {() => unknown} end
  */
 
@@ -115,24 +116,14 @@ async function openPostgres(url, timeoutMs) {
 
 /** @type {(directory: string, timeoutMs: number) => Promise<Driver>} */
 async function openSqlite(directory, timeoutMs) {
-  const { default: Sqlite } = await import('libsql')
   mkdirSync(directory, { recursive: true })
-  const sqlite = new Sqlite(join(directory, 'rooms.db'))
-  sqlite.exec(`PRAGMA busy_timeout = ${timeoutMs}; PRAGMA journal_mode = WAL; ${SCHEMA}`)
+  const sqlite = new DatabaseSync(join(directory, 'rooms.db'), { timeout: timeoutMs })
+  sqlite.exec(`PRAGMA journal_mode = WAL; ${SCHEMA}`)
   return {
     async query(sql, values) {
       const statement = sqlite.prepare(sql.replaceAll(/\$\d+/g, '?'))
-      if (sql.startsWith('SELECT')) return { rows: statement.all(values) }
-      // libsql leaves a statement active after SQLITE_BUSY, and later ones then succeed without committing. So BEGIN
-      // waits for the lock instead, and only COMMIT confirms a write.
-      sqlite.exec('BEGIN IMMEDIATE')
-      try {
-        const { changes } = statement.run(values)
-        sqlite.exec('COMMIT')
-        return { rows: [], rowCount: changes }
-      } finally {
-        if (sqlite.inTransaction) sqlite.exec('ROLLBACK')
-      }
+      if (sql.startsWith('SELECT')) return { rows: statement.all(...values) }
+      return { rows: [], rowCount: Number(statement.run(...values).changes) }
     },
     end: () => sqlite.close(),
   }

@@ -4,8 +4,8 @@ import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 import { createNode } from '@hearsay/node'
-import Sqlite from 'libsql'
 import { afterAll, afterEach, expect, it, vi } from 'vitest'
 import { WebSocket } from 'ws'
 import { addRoomRoutes, createApp } from '../src/app.js'
@@ -131,7 +131,7 @@ it('sends one post per frame', async () => {
 })
 
 function losePosts(condition) {
-  const sqlite = new Sqlite(join(directory, 'rooms.db'))
+  const sqlite = new DatabaseSync(join(directory, 'rooms.db'))
   sqlite.exec(`DELETE FROM posts WHERE ${condition}`)
   sqlite.close()
 }

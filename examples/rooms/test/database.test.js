@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import Sqlite from 'libsql'
+import { DatabaseSync } from 'node:sqlite'
 import { afterAll, expect, it } from 'vitest'
 import { Database } from '../src/database.js'
 import { importJsonRooms } from '../src/import-json.js'
@@ -37,7 +37,7 @@ it.each([
     'DROP TRIGGER t',
   ],
 ])('starts and reads during %s, and commits the writes after it', async (room, fault, repair) => {
-  const other = new Sqlite(join(directory, 'rooms.db'))
+  const other = new DatabaseSync(join(directory, 'rooms.db'))
   other.exec(fault)
   const started = await Database.open({ directory, timeoutMs: 20 })
   await expect(database.insert(room, [{ id: 'failed', position: 0 }])).rejects.toThrow()

@@ -8,6 +8,7 @@ import { serve } from '@hono/node-server'
 import express from 'express'
 import fastify from 'fastify'
 import { Hono } from 'hono'
+import { mount } from 'hono/mount'
 import { afterEach, describe, expect, it } from 'vitest'
 import { type Admin, createAdmin } from '../src/admin.ts'
 import { requestListener } from '../src/node.ts'
@@ -38,7 +39,7 @@ const mounts: Readonly<Record<string, (admin: Admin) => Promise<string>>> = {
   async hono(admin) {
     const app = new Hono()
     app.get('/', ({ text }) => text('the application'))
-    app.mount('/gossip', admin.fetch)
+    app.all('/gossip/*', mount(admin.fetch))
     return `${await listening(serve({ fetch: app.fetch, port: 0, hostname: '127.0.0.1' }) as Server)}/gossip/`
   },
   async express(admin) {

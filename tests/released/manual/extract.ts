@@ -18,9 +18,10 @@ const EXTRACTED = /^(docs|examples|scripts)\/|^tests\/install\/getting-started\.
 
 /** Third-party packages that old programs import, by the workspace folder that installs them. */
 const THIRD_PARTY = {
-  docs: ['@opentelemetry/api', '@opentelemetry/sdk-trace-node', 'lru-cache', 'prom-client', 'zod'],
-  'examples/rooms': ['@fastify/websocket', '@types/ws', 'fastify', 'libsql', 'ws'],
+  docs: ['@opentelemetry/api', 'lru-cache', 'prom-client', 'zod'],
+  'examples/rooms': ['@fastify/websocket', '@types/ws', 'fastify', 'ws'],
   'examples/socket.io-chat': ['socket.io', 'socket.io-client'],
+  'tests/kit': ['@opentelemetry/sdk-trace-node'],
   'tests/programs/deployment': ['express-rate-limit'],
   'tests/programs/databases': [
     'node-cron',
@@ -29,6 +30,7 @@ const THIRD_PARTY = {
     'cockatiel',
     'etcd3',
     'ioredis',
+    'libsql',
     'pg',
   ],
 }

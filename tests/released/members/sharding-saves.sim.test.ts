@@ -1,6 +1,7 @@
 // Goal: replacing the hosts of a release one at a time loses no call.
 // Method: its real code on virtual time, under steady calls, and a ledger that is compared with the rows at the end.
 
+import { DatabaseSync } from 'node:sqlite'
 import * as today from '@hearsay/sharding'
 import { importReleased, RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it } from 'vitest'
@@ -18,11 +19,6 @@ interface Storage {
   save?(key: string, room: Room): Promise<unknown>
 }
 
-/** Node.js 20 lacks it. */
-const sqlite = process.getBuiltinModule('node:sqlite') as
-  | { DatabaseSync: new (file: string) => Parameters<typeof today.sqliteStorage>[0] }
-  | undefined
-
 const HOT_KEYS = Array.from({ length: 12 }, (_, at) => `room-${at}`)
 const HOST_COUNT = 3
 const CALL_INTERVAL_MS = 20
@@ -39,7 +35,7 @@ const conditional = (database: Database): Storage => ({
 /** Each creates a database, and returns the storage with which a version opens it. */
 const STORAGES = {
   sqliteStorage() {
-    const database = new sqlite!.DatabaseSync(':memory:')
+    const database = new DatabaseSync(':memory:')
     return async (version) =>
       (await shardingOf(version)).sqliteStorage(database, { table: 'rooms', initial: (): Room => ({ ops: [] }) })
   },
@@ -113,7 +109,7 @@ async function deploy(kind: keyof typeof STORAGES, versions: readonly Version[],
   expect([...ledger.values()].flat()).toHaveLength(callCount)
 }
 
-const kinds = (Object.keys(STORAGES) as (keyof typeof STORAGES)[]).filter((kind) => sqlite || kind !== 'sqliteStorage')
+const kinds = Object.keys(STORAGES) as (keyof typeof STORAGES)[]
 
 it.each(kinds)('an upgrade under load loses no call with %s', (kind) => deploy(kind, ['today']))
 

@@ -1,4 +1,5 @@
 import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 import { createNode, type HearsayNode, memoryNetwork } from '@hearsay/node'
 import {
   postgresStorage,
@@ -28,7 +29,6 @@ export interface Client {
 }
 
 type Sqlite = SqliteDatabase & { close(): unknown }
-const nodeSqlite = process.getBuiltinModule('node:sqlite') as { DatabaseSync: new (file: string) => Sqlite } | undefined
 export let database: TestDatabase
 let folder: string
 
@@ -70,11 +70,7 @@ export const fileOf = (name: string): string => (name === ':memory:' ? name : jo
 
 export const sqliteDrivers: Record<string, (config?: { database: string }) => Client> = {
   libsql: (config) => sqliteClient(new Libsql(fileOf(config?.database ?? 'libsql'))),
-  // Node.js 20 lacks it.
-  ...(nodeSqlite && {
-    'node:sqlite': (config?: { database: string }) =>
-      sqliteClient(new nodeSqlite.DatabaseSync(fileOf(config?.database ?? 'node'))),
-  }),
+  'node:sqlite': (config) => sqliteClient(new DatabaseSync(fileOf(config?.database ?? 'node'))),
 }
 export const postgresDrivers: Record<string, (config?: { database: string }) => Client> = {
   pg: pgClient,

@@ -1,6 +1,7 @@
 /** Registers the OpenTelemetry SDK in a process, with an exporter in memory. */
-import { context, propagation, SpanKind, trace } from '@opentelemetry/api'
-import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-node'
+
+import { startTracing, stopTracing } from '@hearsay/test-kit/tracing.ts'
+import { SpanKind } from '@opentelemetry/api'
 
 export interface FinishedSpan {
   readonly kind: string
@@ -10,16 +11,13 @@ export interface FinishedSpan {
 }
 
 export function registerSdk(): { spans(): FinishedSpan[] } & Disposable {
-  const exporter = new InMemorySpanExporter()
-  new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).register()
+  const exporter = startTracing()
   return {
     spans: () =>
       exporter.getFinishedSpans().map((span) => {
         const { traceId, spanId } = span.spanContext()
         return { kind: SpanKind[span.kind], traceId, spanId, parentId: span.parentSpanContext?.spanId }
       }),
-    [Symbol.dispose]: () => {
-      for (const api of [trace, context, propagation]) api.disable()
-    },
+    [Symbol.dispose]: stopTracing,
   }
 }

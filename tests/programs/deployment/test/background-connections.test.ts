@@ -6,20 +6,20 @@ import { createRequire } from 'node:module'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { createNode, type NodeOptions } from '@hearsay/node'
 import { consulRingStore, etcdRingStore } from '@hearsay/ring-stores'
-import { context, propagation, trace } from '@opentelemetry/api'
+import { startTracing, stopTracing } from '@hearsay/test-kit/tracing.ts'
+import { trace } from '@opentelemetry/api'
 import { NetInstrumentation } from '@opentelemetry/instrumentation-net'
-import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-node'
 import { afterAll, beforeEach, expect, it, onTestFinished } from 'vitest'
 
-const exporter = new InMemorySpanExporter()
-new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).register()
+const exporter = startTracing()
 const instrumentation = new NetInstrumentation()
 // The instrumentation patches the module when it is required.
 createRequire(import.meta.url)('node:net')
 
 beforeEach(() => exporter.reset())
 afterAll(() => {
-  for (const api of [instrumentation, trace, context, propagation]) api.disable()
+  instrumentation.disable()
+  stopTracing()
 })
 
 const spanNames = (): string[] =>

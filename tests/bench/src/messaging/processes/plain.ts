@@ -41,7 +41,7 @@ export async function connect(address: string): Promise<Messenger> {
   }
   const use = (opened: Socket): void => {
     socket = opened
-    let rest = Buffer.alloc(0)
+    let rest: Buffer = Buffer.alloc(0)
     socket.on('data', (chunk: Buffer) => {
       const bytes = rest.length > 0 ? Buffer.concat([rest, chunk]) : chunk
       let at = 0

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { checkoutRoot } from '@hearsay/test-kit/releases.ts'
-import type { JsonAssertionResult, JsonTestResults } from 'vitest/reporters'
+import type { JsonAssertionResult, JsonTestResults } from 'vitest/node'
 import type { Tally } from '../command-line/tally.ts'
 import { locate, type MarkedFile, type Mutation, SWITCH_PRELUDE, type Switch, withSwitches } from './mutant.ts'
 

@@ -18,7 +18,7 @@ function listenOnLoopbackOnly(): void {
 
 export const connect: Connect = async (address, name) => {
   listenOnLoopbackOnly()
-  const urls = address === 'none' ? [] : [`${address}/b`]
+  const urls = address === 'none' ? '' : `${address}/b`
   const broker = new moleculer.ServiceBroker({
     nodeID: name,
     logger: false,
