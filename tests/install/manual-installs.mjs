@@ -1,5 +1,4 @@
-// The `npm install` commands that the manual prints, and the versions of npm with which they must work. npm 12 needs
-// Node.js 22.22 or newer.
+// The `npm install` commands that the manual prints, and the versions of npm with which they must work.
 
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'

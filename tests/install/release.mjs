@@ -2,8 +2,7 @@
 // registry on loopback. Then uses what they publish. Ends with "N passed, N failed".
 //
 //   node tests/install/release.mjs
-//   node tests/install/release.mjs --manual      also runs the manual's commands that install from the registry;
-//                                                 npm 12 needs Node.js 22.22 or newer
+//   node tests/install/release.mjs --manual      also runs the manual's commands that install from the registry
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-// Imports TypeScript sources into scripts. They are compiled first, because Node.js 20 cannot run TypeScript.
+// Imports TypeScript sources into scripts. They are bundled, so that scripts need no `--conditions` flag.
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'

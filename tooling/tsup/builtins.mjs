@@ -8,13 +8,8 @@ import { relative } from 'node:path'
 const NAMESPACE = 'builtin'
 const require = createRequire(import.meta.url)
 
-/**
- * Node.js 22.2 has no `getBuiltinModule`. Users' bundlers rewrite an imported `createRequire` and `import.meta.url`, so
- * the fallback uses neither.
- */
 const LOADER = `
-import { Module } from 'node:module'
-export const builtin = (id) => process.getBuiltinModule?.(id) ?? Module.createRequire(process.execPath)(id)
+export const builtin = (id) => process.getBuiltinModule(id)
 export const builtinExport = (id, name) => builtin(id)[name]`
 
 /**

@@ -1,7 +1,6 @@
 // Module hooks that compile TypeScript for Node's own loader.
 //
-// Node's type stripping is no substitute: Node.js 20 lacks it, and it initializes class fields that the build only
-// declares.
+// Node's type stripping is no substitute: it initializes class fields that the build only declares.
 
 import { hash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'

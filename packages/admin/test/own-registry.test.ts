@@ -59,7 +59,7 @@ it('OpenMetrics has the same series as the Prometheus format, in valid families'
   expect(text).not.toContain('_total counter')
 })
 
-// tests/install/prometheus-clients.mjs runs that client itself, which needs Node.js 22.
+// tests/install/prometheus-clients.mjs runs that client itself.
 it("gauges lack the 'sum' mark, by which @prometheus-io/client keeps the metrics of stopped workers", () => {
   const metrics = registryOf(PROMETHEUS).getMetricsAsArray()
   const kept = metrics.filter(({ aggregator }) => aggregator === 'sum')

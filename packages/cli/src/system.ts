@@ -97,9 +97,6 @@ export async function localAddressTowards(host: string): Promise<string> {
  * than a whole command. An `import` of `node:http` would load `fetch` too, through the getter of `WebSocket`.
  */
 export async function sendRequest(url: URL, options: RequestOptions, body?: string): Promise<IncomingMessage> {
-  const { request } =
-    url.protocol === 'https:'
-      ? await import('node:https')
-      : (process.getBuiltinModule?.('node:http') ?? (await import('node:http')))
+  const { request } = process.getBuiltinModule(url.protocol === 'https:' ? 'node:https' : 'node:http')
   return new Promise((resolve, reject) => void request(url, options, resolve).on('error', reject).end(body))
 }

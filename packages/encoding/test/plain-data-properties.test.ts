@@ -25,10 +25,7 @@ function outcome(run: () => unknown): unknown {
   }
 }
 
-/**
- * Formats a value for comparison. Corruption can produce an invalid date, which is not `deepStrictEqual` to itself in
- * Node.js 20.
- */
+/** Formats a value for comparison. */
 const show = (value: unknown): string => inspect(value, { depth: null, maxArrayLength: null, maxStringLength: null })
 
 const around = (edges: readonly number[]): fc.Arbitrary<number> =>

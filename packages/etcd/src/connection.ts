@@ -2,7 +2,7 @@
 import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2'
 import type { Socket } from 'node:net'
 import { unescape as decodePercents } from 'node:querystring'
-import { intermediateCaProblem, nodeClock, whenAborted } from '@hearsay/runtime/internal'
+import { nodeClock, whenAborted } from '@hearsay/runtime/internal'
 import { EtcdError } from './errors.ts'
 import { AttemptFailure, failureOf } from './failures.ts'
 import { frame, messagesOf } from './framing.ts'
@@ -183,6 +183,6 @@ export class Connection {
     // Prefer OpenSSL's `reason`, since its message is mostly source locations. An `AggregateError` has no message, so
     // its code is used.
     const text = (code.startsWith('ERR_SSL_') && reason) || message || code
-    return new AttemptFailure(isHandshake ? 'tls' : kind, intermediateCaProblem(code) ?? text)
+    return new AttemptFailure(isHandshake ? 'tls' : kind, text)
   }
 }

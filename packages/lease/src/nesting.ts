@@ -28,8 +28,6 @@ export async function runAsHolder<Result>(hold: Hold, callback: () => Promise<Re
     return await enclosing.run([...enclosingWork(), work], callback)
   } finally {
     running.delete(hold.holder)
-    // Disable the `AsyncLocalStorage` when idle, because before Node.js 24 it slows down every promise in the process.
-    if (running.size === 0) enclosing.disable()
   }
 }
 

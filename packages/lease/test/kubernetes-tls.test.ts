@@ -1,7 +1,7 @@
 // Goal: the Kubernetes client trusts an intermediate CA without its root, as client-go does. Method: a real KubeConfig,
 // and a stand-in HTTPS server on loopback.
 import { createServer } from 'node:https'
-import { type Certificate, intermediates, trustsIntermediates } from '@hearsay/transport/test/certificates.ts'
+import { type Certificate, intermediates } from '@hearsay/transport/test/certificates.ts'
 import { KubeConfig } from '@kubernetes/client-node'
 import { expect, it, onTestFinished } from 'vitest'
 import { ask } from '../src/stores/kubernetes-api.ts'
@@ -22,7 +22,7 @@ async function outcome(certificate: Certificate): Promise<string> {
 }
 
 it('the Kubernetes client trusts a server of an intermediate CA, or says that this Node.js needs the root', async () => {
-  expect(await outcome(own)).toMatch(trustsIntermediates ? /^ok$/ : /the trusted CA is an intermediate/)
+  expect(await outcome(own)).toBe('ok')
 })
 
 it('the Kubernetes client rejects a server of a sibling intermediate', async () => {

@@ -108,9 +108,7 @@ it.skipIf(process.platform === 'win32')('reports EMFILE without free descriptors
     for (let free = 0; free < 8; free++, closeSync(held.pop()))
       results.push(await Promise.all([resolver.addresses('a'), resolver.services('a')].map((it) => it.catch((error) => error.code))))
     console.log(JSON.stringify(results))`
-  // Node.js 20 cannot run TypeScript without these hooks.
-  const hooks = new URL('../../../tooling/vitest/register-hooks.mjs', import.meta.url)
-  const node = [process.execPath, '-C', '@hearsay/source', `--import=${hooks}`, '--input-type=module', '-e', program]
+  const node = [process.execPath, '-C', '@hearsay/source', '--input-type=module', '-e', program]
   const results = JSON.parse((await promisify(execFile)('sh', ['-c', 'ulimit -n 128; exec "$0" "$@"', ...node])).stdout)
   expect(results[0]).toEqual(['EMFILE', 'EMFILE'])
   expect(results.at(-1)).toEqual([['10.0.0.1'], [{ host: 'a.', port: 1 }]])

@@ -1,9 +1,8 @@
 /** The Node.js implementation of the disk and process interfaces. */
 import { randomInt } from 'node:crypto'
-import { constants, readFileSync, readlinkSync, stat } from 'node:fs'
-import { chmod, link, mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises'
+import { constants, readFileSync, readlinkSync } from 'node:fs'
+import { chmod, link, mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import { hostname } from 'node:os'
-import { promisify } from 'node:util'
 import { isAccessDenied, nodeClock } from '@hearsay/runtime/internal'
 import type { Disk, PersistenceSystem, ProcessIdentity } from './host.ts'
 import { windowsDisk } from './windows-disk.ts'
@@ -60,7 +59,7 @@ function beginningOf(pid: number): string | undefined {
 }
 
 /**
- * The permission model of Node.js 24 and later disables `fsync`. A file that is opened with `O_SYNC` is as durable
+ * The permission model of Node.js disables `fsync`. A file that is opened with `O_SYNC` is as durable
  * without it.
  */
 const openWithoutFsync: Disk['open'] = async (path, flags, mode) => {
@@ -83,8 +82,7 @@ const disk: Disk = {
   readFile,
   rename,
   rm,
-  // In Node.js 20, the `stat` of `fs/promises` ends the process if the permission model denies it.
-  stat: promisify(stat),
+  stat,
 }
 
 export const nodeSystem: PersistenceSystem = {

@@ -2,7 +2,7 @@
 // which speaks only TLS and HTTP, records whether a request arrives.
 import { createSecureServer } from 'node:http2'
 import { createEtcdClient } from '@hearsay/etcd'
-import { type Certificate, intermediates, trustsIntermediates } from '@hearsay/transport/test/certificates.ts'
+import { type Certificate, intermediates } from '@hearsay/transport/test/certificates.ts'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { consulRingStore } from '../src/index.ts'
 
@@ -37,7 +37,7 @@ describe.each(Object.entries(clients))('the %s client with only an intermediate 
   }
 
   it('trusts a server of that intermediate, or says that this Node.js needs the root', async () => {
-    expect(await outcome(own)).toMatch(trustsIntermediates ? /^requested$/ : /the trusted CA is an intermediate/)
+    expect(await outcome(own)).toBe('requested')
   })
 
   it('rejects a server of a sibling intermediate', async () => {

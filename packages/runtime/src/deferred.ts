@@ -1,4 +1,4 @@
-/** A promise with the functions that settle it. Node.js 20 has no `Promise.withResolvers`. */
+/** A promise with the functions that settle it, which also tells whether it is settled. */
 export interface Deferred {
   readonly promise: Promise<void>
   readonly isSettled: boolean
@@ -7,11 +7,7 @@ export interface Deferred {
 }
 
 export function deferred(): Deferred {
-  let resolve!: () => void
-  let reject!: (error: Error) => void
-  const promise = new Promise<void>((...settle) => {
-    ;[resolve, reject] = settle
-  })
+  const { promise, resolve, reject } = Promise.withResolvers<void>()
   const result = {
     promise,
     isSettled: false,

@@ -1,14 +1,10 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { afterAll, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { detached } from '../src/async-context.ts'
 import { nodeClock } from '../src/system.ts'
 
 const tenant = new AsyncLocalStorage<string>()
 const current = (): string | undefined => tenant.getStore()
-
-// Disables the storage, because before Node.js 24 it slows down every promise in the worker, which later test files
-// share.
-afterAll(() => tenant.disable())
 
 describe('detached', () => {
   it('runs outside the async context of the caller, and restores it afterwards', () => {

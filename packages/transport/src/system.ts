@@ -1,17 +1,9 @@
 /** The timers, scheduler statistics and lazily loaded modules of Node.js. */
 import { readFileSync } from 'node:fs'
-import { Module } from 'node:module'
 import { detached } from '@hearsay/runtime/internal'
 
-/**
- * Loads a module of Node.js, which in version 22.2 has no `getBuiltinModule`. Bundlers rewrite an imported
- * `createRequire` and `import.meta.url`, so this uses neither. Any absolute path resolves a built-in module.
- */
-export const loadBuiltin: typeof process.getBuiltinModule = (id: string) =>
-  process.getBuiltinModule?.(id) ?? Module.createRequire(process.execPath)(id)
-
 /** Loads `node:tls` on first use. An import would also read the root certificates, in every process. */
-export const nodeTls = (): typeof import('node:tls') => loadBuiltin('node:tls')
+export const nodeTls = (): typeof import('node:tls') => process.getBuiltinModule('node:tls')
 
 /** Calls `run` asynchronously after `delayMs`. Returns a function that cancels the call. */
 export type Schedule = (delayMs: number, run: () => void) => () => void

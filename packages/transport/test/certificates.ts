@@ -88,6 +88,3 @@ export async function intermediates(): Promise<{ trusted: Authority; own: Certif
   }
   return { trusted, own: await chain(trusted), sibling: await chain(other) }
 }
-
-/** Whether this Node.js has `allowPartialTrustChain`, which came with 20.18 and 22.9. */
-export const trustsIntermediates: boolean = !/^22\.[0-8]\./.test(process.versions.node)

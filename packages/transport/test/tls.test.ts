@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { TransportError } from '../src/errors.ts'
 import { type TcpOptions, tcpTransport } from '../src/sockets/dskit-tcp.ts'
 import type { TlsOptions } from '../src/sockets/tls-options.ts'
-import { authority, intermediates, trustsIntermediates } from './certificates.ts'
+import { authority, intermediates } from './certificates.ts'
 import { v5 } from './recorded-packet.ts'
 import { Recorder, receive } from './recorder.ts'
 
@@ -306,7 +306,6 @@ describe('a CA file that holds only an intermediate', async () => {
     clientAuth: 'require',
   })
 
-  if (trustsIntermediates)
     it('admits its members as servers and as clients, with or without a chain', async () => {
       const [a, b] = [await start(options(own)), await start(options(await intermediate.issue({ name: 'leaf' })))]
       a.transport.send(b.bound, Uint8Array.of(1), 'gossip')
@@ -315,7 +314,6 @@ describe('a CA file that holds only an intermediate', async () => {
       expect([a.seen.drops, b.seen.drops]).toEqual([[], []])
     })
 
-  if (trustsIntermediates)
     it('rejects the members of a sibling intermediate, as servers and as clients', async () => {
       const [a, b] = [await start(options(own)), await start(options(sibling))]
       const untrusted = 'is signed by a CA that is not in the given ca'
@@ -325,12 +323,6 @@ describe('a CA file that holds only an intermediate', async () => {
         expect(a.seen.drops).toMatchObject([{ peer: b.bound }, { detail: `its client certificate ${untrusted}` }]),
       )
       expect(a.seen.packets).toEqual([])
-    })
-
-  if (!trustsIntermediates)
-    it('is reported as such by a Node.js that needs the root', async () => {
-      const [a, b] = [await start(options(own)), await start(options(own))]
-      expect((await failure(dial(a, b.bound))).message).toMatch(/the trusted CA is an intermediate.*Node\.js 22\.9/)
     })
 })
 

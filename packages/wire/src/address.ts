@@ -159,7 +159,7 @@ function parseCidr(text: string): Network | string {
 }
 
 /**
- * Runs for each packet. `net.BlockList` takes about 1 µs on Node.js 20, a hundred times as long, and unlike Go it finds
+ * Runs for each packet. `net.BlockList` takes many times as long, and unlike Go it finds
  * IPv4 addresses in IPv6 networks such as `::/0`.
  */
 function covers({ ip, prefixBits }: Network, address: Uint8Array): boolean {

@@ -77,17 +77,8 @@ export function checkDecoding(subject: Subject, input: Uint8Array): unknown {
   )
   // The result must not refer to its input.
   embedded.fill(0)
-  if (isDeepStrictEqual(actual, expected) || isSameWithInvalidDates(actual, expected)) return actual
+  if (isDeepStrictEqual(actual, expected)) return actual
   throw new Finding('wrong-message', 'bytes are not decoded as by the reference codec', evidenceOf(input))
-}
-
-/**
- * Compares values with invalid dates, which Node.js 20 treats as unequal. The nanoseconds of a timestamp can push it
- * out of range.
- */
-function isSameWithInvalidDates(actual: unknown, expected: unknown): boolean {
-  const show = (value: unknown): string => inspect(value, { depth: null, maxArrayLength: null, maxStringLength: null })
-  return show(expected).includes('Invalid Date') && show(actual) === show(expected)
 }
 
 function outcomeOf(run: () => unknown, input: Uint8Array): unknown {

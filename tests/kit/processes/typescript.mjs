@@ -16,8 +16,6 @@ export async function withSourceModule(module, use) {
     appType: 'custom',
     server: { middlewareMode: true, hmr: false, ws: false, watch: null },
     optimizeDeps: { noDiscovery: true },
-    // `await using` is not yet in every Node.
-    oxc: { target: 'node26' },
     resolve: { conditions },
     ssr: { resolve: { conditions, externalConditions: conditions } },
   })

@@ -6,7 +6,6 @@ import { mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { root } from '@hearsay/bootstrap/checkout.mjs'
-import { run } from '@hearsay/bootstrap/commands.mjs'
 import { freePort } from '../processes/free-port.mjs'
 import { HEARSAY, HEARSAYD } from './runtimes-process.mjs'
 
@@ -15,11 +14,8 @@ const UNUSED_PID = 2 ** 22 + 1
 
 /** The commands that start `node` under its permission model, with read access to the code in `folder`. */
 export function restrict(node, folder) {
-  const help = run(node, ['--help'], folder)
-  const flag = /^ +--permission\b|, --permission\b/m.test(help) ? '--permission' : '--experimental-permission'
-  const offline = [node, flag, `--allow-fs-read=${folder}`]
-  const restrictsNetwork = help.includes('--allow-net')
-  return { offline, online: restrictsNetwork ? [...offline, '--allow-net'] : offline, restrictsNetwork }
+  const offline = [node, '--permission', `--allow-fs-read=${folder}`]
+  return { offline, online: [...offline, '--allow-net'] }
 }
 
 /** A new directory that the restricted process may not access. */
@@ -92,7 +88,7 @@ export const daemonFlags = (httpPort) => [
 ]
 
 /** Each file, program and socket that is denied is reported with the flag that allows it. */
-export async function checkDenials(processes, { offline, online, restrictsNetwork }) {
+export async function checkDenials(processes, { offline, online }) {
   const file = join(hiddenDirectory(processes), 'file')
   const assertNames = async (started, flag) => {
     await started.until(() => started.output.includes(`start Node.js with ${flag}`))
@@ -107,7 +103,6 @@ export async function checkDenials(processes, { offline, online, restrictsNetwor
   const options = { transport: 'tcp', tls: { caPath: file } }
   await assertNames(processes.scenario(online, 'visit', { options }), reading)
   await assertNames(processes.scenario(online, 'seedFile', { file }), reading)
-  if (!restrictsNetwork) return
   assert.equal((await processes.scenario(offline, 'visit').next()).code, 'PERMISSION_DENIED')
   await assertNames(daemon(offline, []), '--allow-net')
   const url = `http://127.0.0.1:${await freePort()}`

@@ -1,7 +1,7 @@
 /** Sends requests to the Kubernetes API server, with the connection settings of the user's `KubeConfig`. */
 import { request as httpRequest, type IncomingMessage } from 'node:http'
 import { Agent, request as httpsRequest, type RequestOptions } from 'node:https'
-import { intermediateCaProblem, trustOptions, unlessAborted, whenAborted } from '@hearsay/runtime/internal'
+import { trustOptions, unlessAborted, whenAborted } from '@hearsay/runtime/internal'
 import { LeaseError } from '../errors.ts'
 
 /** The subset of `KubeConfig` from `@kubernetes/client-node` that the store uses. */
@@ -85,7 +85,7 @@ const untrusted = (cause: NodeJS.ErrnoException): LeaseError =>
   new LeaseError(
     'STORE_UNUSABLE',
     `the certificate of the Kubernetes API server is not trusted (${cause.message}): ` +
-      (intermediateCaProblem(cause.code) ?? 'give the KubeConfig the `caFile` or `caData` of the cluster'),
+      'give the KubeConfig the `caFile` or `caData` of the cluster',
     { cause },
   )
 

@@ -1,7 +1,6 @@
 /**
  * Finds out whether a handler or a topic listener awaits the current async function, from V8's async stack trace. An
- * `AsyncLocalStorage` would slow every promise before Node.js 24, and could not tell a callback that awaits a call from
- * one that has only started it.
+ * `AsyncLocalStorage` could not tell a callback that awaits a call from one that has only started it.
  */
 import { asyncStack } from '@hearsay/runtime/internal'
 

@@ -18,7 +18,7 @@ const TURN_BYTES = 128 * 1024
  * burst of small writes then waits in the stream's buffer, and leaves as one record.
  */
 const MIN_TURN_BYTES_PER_RECORD = 16 * 1024
-/** The default of Node.js 22. With the 16 KiB of Node.js 20, `pipe` would pause after every read of a socket. */
+/** The default of Node.js, except on Windows. With its 16 KiB, `pipe` would pause after every read of a socket. */
 const HIGH_WATER_BYTES = 64 * 1024
 /** How long a write to a peer that is gone waits for the reader, which may itself be waiting for that write. */
 const LAST_READ_MS = 1000

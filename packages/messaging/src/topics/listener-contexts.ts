@@ -3,7 +3,7 @@
  * only the listener's subscription, so that `publish` can detect which listener it would block by waiting.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { type Detached, detached, detachedWith } from '@hearsay/runtime/internal'
+import { type Detached, detachedWith } from '@hearsay/runtime/internal'
 
 /** The subscription whose listener calls `publish`. */
 export interface Origin {
@@ -14,10 +14,6 @@ export interface Origin {
   waitBegan(): void
 }
 
-/**
- * The storage is shared by all nodes in the process, because each `AsyncLocalStorage` slows every promise before
- * Node.js 24.
- */
 const storage = new AsyncLocalStorage<{ readonly owner: ListenerContexts; readonly origin: Origin }>()
 
 export class ListenerContexts {

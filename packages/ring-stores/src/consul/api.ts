@@ -1,5 +1,5 @@
 /** The key-value endpoints of Consul's HTTP API. */
-import { intermediateCaProblem, messageOf, nodeClock, withTimeout } from '@hearsay/runtime/internal'
+import { messageOf, nodeClock, withTimeout } from '@hearsay/runtime/internal'
 import { covers, type KeyState, type Scope, type Snapshot } from '../backend.ts'
 import { RingStoreError } from '../errors.ts'
 import type { HttpClient, HttpResponse } from '../system.ts'
@@ -102,7 +102,7 @@ export class ConsulApi {
         throw /CERT|TLS|SSL|EPROTO|SIGNATURE/.test(error.code ?? '')
           ? new RingStoreError(
               'TLS_FAILED',
-              `the TLS handshake with ${this.name} failed: ${intermediateCaProblem(error.code) ?? reason}. Check the certificates and the server name.`,
+              `the TLS handshake with ${this.name} failed: ${reason}. Check the certificates and the server name.`,
             )
           : new RingStoreError(
               'UNAVAILABLE',

@@ -6,7 +6,6 @@
 import type { ChildProcess, SendHandle } from 'node:child_process'
 import type { Server } from 'node:net'
 import { basename } from 'node:path'
-import { loadBuiltin } from '../system.ts'
 
 /** The script of the child process, which runs until it is killed or its parent exits. */
 const ECHO_HANDLE = `process.on('message', (count, handle) => { while (count-- > 0) process.send('handle', handle) })`
@@ -75,7 +74,7 @@ function spawnEcho(): ChildProcess {
   // In a single executable application or in Electron, this would start the application again.
   if (!/^node(js)?[\d.-]*$/.test(basename(process.execPath)))
     throw new Error(`${process.execPath} is not known to be Node.js`)
-  const { spawn } = loadBuiltin('node:child_process')
+  const { spawn } = process.getBuiltinModule('node:child_process')
   return spawn(process.execPath, ['-e', ECHO_HANDLE], {
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     // Clear NODE_OPTIONS, so that the child does not load the application's preloaded modules or open its inspector

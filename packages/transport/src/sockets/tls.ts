@@ -3,7 +3,6 @@ import { isIP, type Socket } from 'node:net'
 import { performance } from 'node:perf_hooks'
 import { Duplex } from 'node:stream'
 import type { PeerCertificate, TLSSocket } from 'node:tls'
-import { intermediateCaProblem } from '@hearsay/runtime/internal'
 import { systemCode, TransportError } from '../errors.ts'
 import { nodeTls } from '../system.ts'
 import { type Address, type AddressParts, canonicalIp, formatAddress } from '../transport.ts'
@@ -346,10 +345,9 @@ const NAME_MISMATCH = 'ERR_TLS_CERT_ALTNAME_INVALID'
 const isHangUp = (code: string) => code === 'ECONNRESET' || code === 'EPIPE' || code === 'ECONNABORTED'
 
 function certificateFault(code: string, whose: string, identity: TlsIdentity): string | undefined {
-  const problem = intermediateCaProblem(code)
-  if (problem) return `${whose} cannot be verified with ${identity.trusted}: ${problem}`
   switch (code) {
     case 'UNABLE_TO_VERIFY_LEAF_SIGNATURE':
+    case 'UNABLE_TO_GET_ISSUER_CERT':
     case 'UNABLE_TO_GET_ISSUER_CERT_LOCALLY':
     case 'SELF_SIGNED_CERT_IN_CHAIN':
     case 'DEPTH_ZERO_SELF_SIGNED_CERT':

@@ -28,10 +28,9 @@ import { answerLines } from './lines.ts'
 const HEARTBEAT_MS = 1000
 const DAY_MS = 86_400_000
 
-/** The garbage collector's helper threads do not block the event loop. Node.js 22 cannot leave them out. */
-const usage = (process as { threadCpuUsage?: () => NodeJS.CpuUsage }).threadCpuUsage ?? process.cpuUsage
+/** Leaves out the garbage collector's helper threads, which do not block the event loop. */
 function processorMs(): number {
-  const { user, system } = usage.call(process)
+  const { user, system } = process.threadCpuUsage()
   return (user + system) / 1000
 }
 

@@ -1,12 +1,10 @@
 /** The CPU time of the main thread, and the longest turn of its event loop. */
 
-/** The garbage collector's helper threads do not block the event loop. Node.js 22 cannot leave them out. */
-const usage = (process as { threadCpuUsage?: () => NodeJS.CpuUsage }).threadCpuUsage ?? process.cpuUsage
-
+/** Leaves out the garbage collector's helper threads, which do not block the event loop. */
 export function threadNs(): number {
   // Linux updates a thread's figure only at a scheduler tick, or when the process's figure is read.
   process.cpuUsage()
-  const { user, system } = usage.call(process)
+  const { user, system } = process.threadCpuUsage()
   return (user + system) * 1000
 }
 

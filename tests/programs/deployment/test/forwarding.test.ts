@@ -162,7 +162,7 @@ it.each(['close', 'keep-alive'])('delivers all of a download to a slow client th
   expect(bytes).toBe(20_000_000)
 })
 
-// From Node.js 22, `pipeline` throws if a destination has already closed.
+// `pipeline` throws if a destination has already closed.
 it.each([
   ['request', ''],
   ['WebSocket', 'Connection: upgrade\r\nUpgrade: websocket\r\n'],

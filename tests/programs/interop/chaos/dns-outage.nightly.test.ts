@@ -3,11 +3,8 @@ import { join } from 'node:path'
 import { run } from '@hearsay/test-kit/namespaces/tools.ts'
 import { expect, it } from 'vitest'
 
-/** Lets Node.js 20 run TypeScript. */
-const hooks = new URL('../../../../tooling/vitest/register-hooks.mjs', import.meta.url)
-
 it('a node with a silent name server joins its IP seed, and its process exits right after leave()', async () => {
-  const node = [process.execPath, '-C', '@hearsay/source', `--import=${hooks}`]
+  const node = [process.execPath, '-C', '@hearsay/source']
   const program = join(import.meta.dirname, '../src/names/outage.ts')
   const result = JSON.parse(await run('unshare', ['--net', '--mount', ...node, program]))
   expect(result).toMatchObject({ members: 2, status: 0 })

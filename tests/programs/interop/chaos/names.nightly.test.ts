@@ -5,9 +5,6 @@ import { run } from '@hearsay/test-kit/namespaces/tools.ts'
 import { beforeAll, expect, it } from 'vitest'
 import { situations } from '../src/names/situations.ts'
 
-/** Lets Node.js 20 run TypeScript. */
-const hooks = new URL('../../../../tooling/vitest/register-hooks.mjs', import.meta.url)
-
 let results: Record<string, object>
 
 beforeAll(async () => {
@@ -15,18 +12,13 @@ beforeAll(async () => {
     process.execPath,
     '-C',
     '@hearsay/source',
-    `--import=${hooks}`,
     join(import.meta.dirname, '../src/names/compare.ts'),
   ]
   results = JSON.parse(await run('unshare', ['--net', '--mount', '--uts', ...program, goBinary('dskit-peer')]))
 }, 240_000)
 
-/** Node.js 20 lacks the `maxTimeout` option, so only addresses, which are also requested over TCP, can take longer. */
-const needsMaxTimeout = (title: string): boolean =>
-  title.startsWith('timeout:9: dnssrv') && process.version.startsWith('v20.')
-
 for (const { title, only } of situations)
-  it.skipIf(needsMaxTimeout(title))(
+  it(
     `${only ? `only ${only} finds` : 'dskit and hearsay find'} the seed with ${title}`,
     () => {
       expect(Object.keys(results[title]!).sort()).toEqual(only ? [only] : ['dskit', 'hearsay'])

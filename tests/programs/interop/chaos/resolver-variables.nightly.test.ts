@@ -4,14 +4,11 @@ import { run } from '@hearsay/test-kit/namespaces/tools.ts'
 import { beforeAll, expect, it } from 'vitest'
 import { variablesCases } from '../src/names/variables.ts'
 
-/** Lets Node.js 20 run TypeScript. */
-const hooks = new URL('../../../../tooling/vitest/register-hooks.mjs', import.meta.url)
-
 let results: { glibc: string[]; hearsay: string[] }[]
 
 beforeAll(async () => {
   const program = join(import.meta.dirname, '../src/names/compare-glibc.ts')
-  const node = [process.execPath, '-C', '@hearsay/source', `--import=${hooks}`]
+  const node = [process.execPath, '-C', '@hearsay/source']
   results = JSON.parse(await run('unshare', ['--net', '--mount', '--uts', ...node, program]))
 }, 60_000)
 
