@@ -306,24 +306,24 @@ describe('a CA file that holds only an intermediate', async () => {
     clientAuth: 'require',
   })
 
-    it('admits its members as servers and as clients, with or without a chain', async () => {
-      const [a, b] = [await start(options(own)), await start(options(await intermediate.issue({ name: 'leaf' })))]
-      a.transport.send(b.bound, Uint8Array.of(1), 'gossip')
-      b.transport.send(a.bound, Uint8Array.of(2), 'gossip')
-      await until(() => expect([a, b].map(({ seen }) => seen.packets.length + seen.drops.length)).toEqual([1, 1]))
-      expect([a.seen.drops, b.seen.drops]).toEqual([[], []])
-    })
+  it('admits its members as servers and as clients, with or without a chain', async () => {
+    const [a, b] = [await start(options(own)), await start(options(await intermediate.issue({ name: 'leaf' })))]
+    a.transport.send(b.bound, Uint8Array.of(1), 'gossip')
+    b.transport.send(a.bound, Uint8Array.of(2), 'gossip')
+    await until(() => expect([a, b].map(({ seen }) => seen.packets.length + seen.drops.length)).toEqual([1, 1]))
+    expect([a.seen.drops, b.seen.drops]).toEqual([[], []])
+  })
 
-    it('rejects the members of a sibling intermediate, as servers and as clients', async () => {
-      const [a, b] = [await start(options(own)), await start(options(sibling))]
-      const untrusted = 'is signed by a CA that is not in the given ca'
-      expect((await failure(dial(a, b.bound))).message).toBe(`the certificate of ${b.bound} ${untrusted}.`)
-      b.transport.send(a.bound, Uint8Array.of(1), 'gossip')
-      await until(() =>
-        expect(a.seen.drops).toMatchObject([{ peer: b.bound }, { detail: `its client certificate ${untrusted}` }]),
-      )
-      expect(a.seen.packets).toEqual([])
-    })
+  it('rejects the members of a sibling intermediate, as servers and as clients', async () => {
+    const [a, b] = [await start(options(own)), await start(options(sibling))]
+    const untrusted = 'is signed by a CA that is not in the given ca'
+    expect((await failure(dial(a, b.bound))).message).toBe(`the certificate of ${b.bound} ${untrusted}.`)
+    b.transport.send(a.bound, Uint8Array.of(1), 'gossip')
+    await until(() =>
+      expect(a.seen.drops).toMatchObject([{ peer: b.bound }, { detail: `its client certificate ${untrusted}` }]),
+    )
+    expect(a.seen.packets).toEqual([])
+  })
 })
 
 describe('TLS negotiation', () => {

@@ -8,19 +8,11 @@ import { situations } from '../src/names/situations.ts'
 let results: Record<string, object>
 
 beforeAll(async () => {
-  const program = [
-    process.execPath,
-    '-C',
-    '@hearsay/source',
-    join(import.meta.dirname, '../src/names/compare.ts'),
-  ]
+  const program = [process.execPath, '-C', '@hearsay/source', join(import.meta.dirname, '../src/names/compare.ts')]
   results = JSON.parse(await run('unshare', ['--net', '--mount', '--uts', ...program, goBinary('dskit-peer')]))
 }, 240_000)
 
 for (const { title, only } of situations)
-  it(
-    `${only ? `only ${only} finds` : 'dskit and hearsay find'} the seed with ${title}`,
-    () => {
-      expect(Object.keys(results[title]!).sort()).toEqual(only ? [only] : ['dskit', 'hearsay'])
-    },
-  )
+  it(`${only ? `only ${only} finds` : 'dskit and hearsay find'} the seed with ${title}`, () => {
+    expect(Object.keys(results[title]!).sort()).toEqual(only ? [only] : ['dskit', 'hearsay'])
+  })
