@@ -1,7 +1,7 @@
 // Gives every property test and simulated cluster the seed of this run, and prints it when a test fails.
 
 import { setRunSeed } from '@hearsay/test-kit/simulation/seeds.ts'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeEach } from 'vitest'
 import { isFull } from './runs.mjs'
 

@@ -1,5 +1,5 @@
 // Tests that each log event is one parseable line, even with hostile messages and fields.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { createLogger, type LogFormat } from '../src/log.ts'
 
@@ -74,20 +74,23 @@ describe('log levels', () => {
 })
 
 describe('arbitrary log text', () => {
-  it.each(['logfmt', 'json', 'pretty'] as const)('stays on one line without control characters in %s', (format) => {
-    fc.assert(
-      fc.property(fc.string({ unit: 'binary' }), fc.string({ unit: 'binary' }), (message, value) => {
-        const { log, lines } = setUp(format)
-        log.info(message, { value })
-        expect(lines).toHaveLength(1)
-        expect(lines[0]!.slice(0, -1)).not.toMatch(/[\p{Cc}\u2028\u2029]/u)
-        expect(lines[0]!.endsWith('\n')).toBe(true)
-      }),
-    )
-  })
+  it.each(['logfmt', 'json', 'pretty'] as const)(
+    'stays on one line without control characters in %s',
+    async (format) => {
+      await fc.assert(
+        fc.property(fc.string({ unit: 'binary' }), fc.string({ unit: 'binary' }), (message, value) => {
+          const { log, lines } = setUp(format)
+          log.info(message, { value })
+          expect(lines).toHaveLength(1)
+          expect(lines[0]!.slice(0, -1)).not.toMatch(/[\p{Cc}\u2028\u2029]/u)
+          expect(lines[0]!.endsWith('\n')).toBe(true)
+        }),
+      )
+    },
+  )
 
-  it('is unchanged when the json format is parsed', () => {
-    fc.assert(
+  it('is unchanged when the json format is parsed', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), (value) => {
         const { log, lines } = setUp('json')
         log.info('m', { value })

@@ -1,7 +1,7 @@
 // Tests merging, replacing and rejecting values over HTTP, with a real store.
 import { encodeFullState, encodePair } from '@hearsay/kv/internal'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { abandoned, authorized, halves, problemType, setUp } from './fake-node.ts'
 
@@ -248,7 +248,7 @@ describe('GET /api/v1/kv', () => {
 
   it('returns any stored key, whatever characters it contains', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.string({ unit: 'grapheme', minLength: 1 }).filter((key) => key !== '.' && key !== '..'),
         async (key) => {
           const { call, node } = setUp()

@@ -1,5 +1,5 @@
 // Tests that the routes which visit every key spread their work over turns of the event loop, and stay correct.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { MAX_KEYS_ON_PAGE } from '../src/dskit/memberlist.ts'
 import { parseInSteps } from '../src/http/large-json.ts'
@@ -40,7 +40,7 @@ describe('a store with many keys', () => {
     const { node, list } = await filled()
     const work = reads(node)
     const listed: string[] = []
-    for (let after: string | undefined = ''; after !== undefined; ) {
+    for (let after: string | undefined = ''; after !== undefined;) {
       const page = await list(`?limit=250&after=${encodeURIComponent(after)}`)
       expect(page.keys).toHaveLength(250)
       listed.push(...page.keys.map(({ key }) => key))
@@ -59,7 +59,7 @@ describe('a store with many keys', () => {
     expect([Object.keys(json.Store), Object.keys(json.StoreSizes)]).toEqual([names, names])
     expectSpread(work)
     const shown: string[] = []
-    for (let query: string | undefined = ''; query !== undefined; ) {
+    for (let query: string | undefined = ''; query !== undefined;) {
       const page: string = await (await call(`/memberlist${query}`)).text()
       const keys = Array.from(page.matchAll(/<td>(key\/\d+) /g), ([, key]) => key!)
       expect(keys).toHaveLength(MAX_KEYS_ON_PAGE)
@@ -105,7 +105,7 @@ it('parseInSteps accepts the same damaged documents as JSON.parse, with the same
   const text = '{"format":"keys","keys":{"a":{"b":[1,"},"]} , "c\\"":2,"d":{}},"e":{"keys":{"f":3}}}'
   const edit = fc.tuple(fc.nat(text.length), fc.nat(30), fc.constantFrom('', ',', '{', '}', '[', ']', '"', '\\', ' '))
   await fc.assert(
-    fc.asyncProperty(edit, async ([at, removed, inserted]) => {
+    fc.property(edit, async ([at, removed, inserted]) => {
       const damaged = text.slice(0, at) + inserted + text.slice(at + (removed < 15 ? removed % 2 : removed - 15))
       const whole = await inSteps(parseInSteps(damaged, 'keys')).then(
         ({ json, members }) => (members.length === 0 ? json : { ...Object(json), keys: Object.fromEntries(members) }),

@@ -1,7 +1,7 @@
 // Tests that applying the streamed updates reproduces a fresh snapshot, and that the overview stops when it has no
 // clients.
 import { register } from '@hearsay/kv'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { apply, emptyState, reset, type State } from '../page/state.ts'
 import { FieldMemory, MAX_REMEMBERED_FIELDS, MAX_REMEMBERED_KEYS } from '../src/overview/changes.ts'
@@ -36,8 +36,8 @@ describe('the difference of two overviews', () => {
     traffic: rows('at'),
   }) as unknown as fc.Arbitrary<OverviewJson>
 
-  it('transforms the old overview into the new one, and is undefined if they are equal', () => {
-    fc.assert(
+  it('transforms the old overview into the new one, and is undefined if they are equal', async () => {
+    await fc.assert(
       fc.property(overview, overview, (before, after) => {
         const [followed, fresh] = [emptyState(), emptyState()]
         reset(followed, before)

@@ -1,5 +1,5 @@
 // Tests that flags and durations are parsed as in Go, and that all errors are reported at once.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { readArguments, resolveFlags } from '../src/config.ts'
 import { type Flag, helpText } from '../src/flags/flag.ts'
@@ -191,8 +191,8 @@ describe('durations', () => {
     },
   )
 
-  it('are formatted so that they can be parsed again', () => {
-    fc.assert(
+  it('are formatted so that they can be parsed again', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 10 ** 9 }), (durationMs) => {
         expect(parseDuration(formatDuration(durationMs))).toBeCloseTo(durationMs, 6)
       }),

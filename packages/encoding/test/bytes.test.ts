@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ByteReader, ByteWriter, concatBytes, equalBytes, fromHex, toHex } from '../src/bytes.ts'
 import { DecodeError, EncodingError } from '../src/errors.ts'
@@ -110,8 +110,8 @@ describe('ByteReader and ByteWriter', () => {
 })
 
 describe('byte arrays', () => {
-  it('compare in the same way as Buffers', () => {
-    fc.assert(
+  it('compare in the same way as Buffers', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 4 }), fc.uint8Array({ maxLength: 4 }), (a, b) => {
         expect(Math.sign(compareBytes(a, b))).toBe(Buffer.compare(a, b))
         expect(equalBytes(a, b)).toBe(Buffer.compare(a, b) === 0)
@@ -120,8 +120,8 @@ describe('byte arrays', () => {
     )
   })
 
-  it('round-trip through hex', () => {
-    fc.assert(
+  it('round-trip through hex', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         expect(toHex(bytes)).toBe(Buffer.from(bytes).toString('hex'))
         expect(toHex(fromHex(toHex(bytes).toUpperCase()))).toBe(toHex(bytes))

@@ -2,7 +2,7 @@
 // memory stays bounded.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ByteReader, readUvarint32, toHex } from '../src/bytes.ts'
 import { DecodeError } from '../src/errors.ts'
@@ -18,8 +18,8 @@ const algorithms = [
 const BOUND_BYTES = 5000
 
 describe.each(algorithms)('%s', (name, compress, uncompress) => {
-  it('round-trips any input with an output limit of exactly its size', () => {
-    fc.assert(
+  it('round-trips any input with an output limit of exactly its size', async () => {
+    await fc.assert(
       fc.property(payloads, (input) => {
         const back = uncompress(compress(input), input.length)
         expect(Buffer.compare(back, input)).toBe(0)
@@ -30,8 +30,8 @@ describe.each(algorithms)('%s', (name, compress, uncompress) => {
     )
   })
 
-  it('rejects compressed data truncated at any offset', () => {
-    fc.assert(
+  it('rejects compressed data truncated at any offset', async () => {
+    await fc.assert(
       fc.property(payloads, (input) => {
         const whole = compress(input)
         for (let length = 0; length < whole.length; length += 1 + Math.floor(whole.length / 97))
@@ -48,10 +48,10 @@ describe.each(algorithms)('%s', (name, compress, uncompress) => {
     )
   })
 
-  it('decodes corrupt input or throws a DecodeError, within its memory limit', () => {
+  it('decodes corrupt input or throws a DecodeError, within its memory limit', async () => {
     let read = 0
     let refused = 0
-    fc.assert(
+    await fc.assert(
       fc.property(payloads, payloads, damage, (input, other, harm) => {
         try {
           const output = uncompress(harm(compress(input), compress(other)), BOUND_BYTES)
@@ -72,8 +72,8 @@ describe.each(algorithms)('%s', (name, compress, uncompress) => {
 })
 
 describe('LZW', () => {
-  it('ignores any bytes after the End code', () => {
-    fc.assert(
+  it('ignores any bytes after the End code', async () => {
+    await fc.assert(
       fc.property(payloads, fc.uint8Array({ maxLength: 30 }), (input, tail) => {
         const stream = Uint8Array.of(...compressLzw(input), ...tail)
         expect(Buffer.compare(uncompressLzw(stream, input.length), input)).toBe(0)
@@ -84,8 +84,8 @@ describe('LZW', () => {
 })
 
 describe('snappy', () => {
-  it('decodes arbitrary bytes to exactly the declared size, or fails', () => {
-    fc.assert(
+  it('decodes arbitrary bytes to exactly the declared size, or fails', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 1, maxLength: 60 }), (block) => {
         reasonOf(() => expect(uncompressSnappy(block, BOUND_BYTES).length).toBe(readUvarint32(new ByteReader(block))))
       }),
@@ -93,8 +93,8 @@ describe('snappy', () => {
     )
   })
 
-  it('rejects trailing bytes after the last element', () => {
-    fc.assert(
+  it('rejects trailing bytes after the last element', async () => {
+    await fc.assert(
       fc.property(payloads, fc.uint8Array({ minLength: 1, maxLength: 9 }), (input, tail) => {
         const block = Uint8Array.of(...compressSnappy(input), ...tail)
         expect(

@@ -2,7 +2,7 @@
 // DecodeError.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   ByteReader,
@@ -31,8 +31,8 @@ const varintBytes = fc.oneof(
 )
 
 describe.each(Object.entries(readers))('%s', (_name, read) => {
-  it('consumes one varint of at most ten bytes, or fails', () => {
-    fc.assert(
+  it('consumes one varint of at most ten bytes, or fails', async () => {
+    await fc.assert(
       fc.property(varintBytes, (values) => {
         const bytes = Uint8Array.from(values)
         const reader = new ByteReader(bytes)
@@ -46,8 +46,8 @@ describe.each(Object.entries(readers))('%s', (_name, read) => {
     )
   })
 
-  it('detects a varint truncated at any offset', () => {
-    fc.assert(
+  it('detects a varint truncated at any offset', async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }), (value) => {
         const bytes = written((writer) => writeUvarint64(writer, value))
         for (let length = 0; length < bytes.length; length++)
@@ -58,8 +58,8 @@ describe.each(Object.entries(readers))('%s', (_name, read) => {
 })
 
 describe('a varint', () => {
-  it('decodes to the same value in overlong and shortest encodings', () => {
-    fc.assert(
+  it('decodes to the same value in overlong and shortest encodings', async () => {
+    await fc.assert(
       fc.property(varintBytes, (values) => {
         try {
           const value = readUvarint64(new ByteReader(Uint8Array.from(values)))
@@ -74,8 +74,8 @@ describe('a varint', () => {
     )
   })
 
-  it('round-trips any safe integer', () => {
-    fc.assert(
+  it('round-trips any safe integer', async () => {
+    await fc.assert(
       fc.property(fc.maxSafeInteger(), (value) => {
         expect(readVarint53(new ByteReader(written((writer) => writeVarint(writer, value))))).toBe(value)
         const size = Math.abs(value)
@@ -131,8 +131,8 @@ function readField(reader: FieldReader, kind: WrittenField['kind']): unknown {
 }
 
 describe('protobuf fields', () => {
-  it('round-trip with their order, numbers and values', () => {
-    fc.assert(
+  it('round-trip with their order, numbers and values', async () => {
+    await fc.assert(
       fc.property(fields, (all) => {
         const reader = new FieldReader(writeFields(all))
         const read = all.map(({ kind }) => {
@@ -146,9 +146,9 @@ describe('protobuf fields', () => {
     )
   })
 
-  it('in corrupt input are either skipped with their raw bytes preserved, or rejected', () => {
+  it('in corrupt input are either skipped with their raw bytes preserved, or rejected', async () => {
     let walked = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fields, fields, damage, (some, others, harm) => {
         const bytes = harm(writeFields(some), writeFields(others))
         const copy: number[] = []
@@ -169,9 +169,9 @@ describe('protobuf fields', () => {
     expect(walked).toBeGreaterThan(20)
   })
 
-  it('in corrupt input yield a value or a DecodeError when read as any type', () => {
+  it('in corrupt input yield a value or a DecodeError when read as any type', async () => {
     const kinds = fc.constantFrom<WrittenField['kind']>('uint', 'int', 'bytes', 'fixed64', 'packed')
-    fc.assert(
+    await fc.assert(
       fc.property(fields, fields, damage, fc.array(kinds, { minLength: 12 }), (some, others, harm, as) => {
         reasonOf(() => {
           const reader = new FieldReader(harm(writeFields(some), writeFields(others)))
@@ -182,7 +182,7 @@ describe('protobuf fields', () => {
     )
   })
 
-  it('with repeated numbers decoded from corrupt input round-trip through the packed encoding', () => {
+  it('with repeated numbers decoded from corrupt input round-trip through the packed encoding', async () => {
     const packed = fc.array(fc.integer({ min: 0, max: 2 ** 32 - 1 }), { maxLength: 20 })
     const encode = (values: ArrayLike<number>): Uint8Array => {
       const writer = new FieldWriter()
@@ -195,7 +195,7 @@ describe('protobuf fields', () => {
       while (reader.next()) values.read(reader)
       return values.finish()
     }
-    fc.assert(
+    await fc.assert(
       fc.property(packed, packed, damage, (some, others, harm) => {
         reasonOf(() => {
           const values = decode(harm(encode(some), encode(others)))
@@ -215,8 +215,8 @@ describe('text decoding', () => {
     })
     .map((pieces) => Uint8Array.from(pieces.flatMap((piece) => [...piece])))
 
-  it('maps distinct corrupt inputs to distinct strings that encode back to the same bytes', () => {
-    fc.assert(
+  it('maps distinct corrupt inputs to distinct strings that encode back to the same bytes', async () => {
+    await fc.assert(
       fc.property(textual, textual, damage, (some, others, harm) => {
         const bytes = harm(some, others)
         expect(toHex(encodeText(decodeText(bytes)))).toBe(toHex(bytes))
@@ -228,13 +228,13 @@ describe('text decoding', () => {
 })
 
 describe('hex', () => {
-  it('round-trips any bytes, and throws an EncodingError for an invalid string', () => {
-    fc.assert(
+  it('round-trips any bytes, and throws an EncodingError for an invalid string', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array(), (bytes) => {
         expect(fromHex(toHex(bytes))).toEqual(Uint8Array.from(bytes))
       }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit: fc.constantFrom(...'0f9Ag -\n') }), (text) => {
         const digits = text.replace(/\s/g, '')
         const valid = /^([0-9a-f]{2})*$/i.test(digits)

@@ -1,7 +1,7 @@
 // Compares the LZW encoder with a simple one that uses a map as its dictionary.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { toHex } from '../src/bytes.ts'
 import { compressLzw, uncompressLzw } from '../src/lzw.ts'
@@ -72,8 +72,8 @@ const same = (input: Uint8Array): void => {
 }
 
 describe('the LZW encoder', () => {
-  it('matches a reference encoder for any input', () => {
-    fc.assert(fc.property(payloads, same), { numRuns: runs(300) })
+  it('matches a reference encoder for any input', async () => {
+    await fc.assert(fc.property(payloads, same), { numRuns: runs(300) })
   })
 
   it.each([255, 767, 1791, 3838, 3838 + 255, 3838 + 767, 3838 + 1791, 2 * 3838, 3 * 3838])(

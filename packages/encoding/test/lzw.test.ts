@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { fromHex, toHex } from '../src/bytes.ts'
 import { compressLzw, compressLzwWithin, uncompressLzw } from '../src/lzw.ts'
@@ -58,8 +58,8 @@ describe('LZW', () => {
     },
   )
 
-  it('round-trips arbitrary input', () => {
-    fc.assert(
+  it('round-trips arbitrary input', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 6000 }), fc.constantFrom(255, 3, 1), (bytes, mask) => {
         const input = Uint8Array.from(bytes, (byte) => byte & mask)
         expect(uncompressLzw(compressLzw(input), input.length)).toEqual(input)
@@ -67,8 +67,8 @@ describe('LZW', () => {
     )
   })
 
-  it('aborts compression exactly when the output exceeds its limit', () => {
-    fc.assert(
+  it('aborts compression exactly when the output exceeds its limit', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 500 }), (input) => {
         const output = compressLzw(input)
         expect(compressLzwWithin(input, output.length)).toEqual(output)
@@ -163,8 +163,8 @@ describe('LZW', () => {
     expect(reasonOf(() => uncompressLzw(fromHex(hex), 100))).toBe(reason)
   })
 
-  it('decodes arbitrary bytes within its output limit or throws a DecodeError', () => {
-    fc.assert(
+  it('decodes arbitrary bytes within its output limit or throws a DecodeError', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         reasonOf(() => expect(uncompressLzw(bytes, 1000).length).toBeLessThanOrEqual(1000))
       }),

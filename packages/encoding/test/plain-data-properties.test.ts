@@ -3,7 +3,7 @@ import { deepStrictEqual } from 'node:assert'
 import { inspect } from 'node:util'
 import { runInNewContext } from 'node:vm'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { fastDecode } from '../src/plain-data/fast-decoder.ts'
 import { BUFFER_FULL, fastEncode } from '../src/plain-data/fast-encoder.ts'
@@ -108,9 +108,9 @@ const anyValues = treesOf(
 const encoded = usualValues.map((value) => referenceEncode(value, '$', invalid))
 
 describe('the plain data fast paths', () => {
-  it('encode common values without falling back, to the same bytes as the reference codec', () => {
+  it('encode common values without falling back, to the same bytes as the reference codec', async () => {
     const target = new Uint8Array(1 << 20)
-    fc.assert(
+    await fc.assert(
       fc.property(usualValues, (value) => {
         const expected = referenceEncode(value, '$', invalid)
         expect(fastEncode(value, target, 0, target.length, 0)).toBe(expected.length)
@@ -120,8 +120,8 @@ describe('the plain data fast paths', () => {
     )
   })
 
-  it('decode common values without falling back, to the same result as the reference codec', () => {
-    fc.assert(
+  it('decode common values without falling back, to the same result as the reference codec', async () => {
+    await fc.assert(
       fc.property(encoded, (bytes) => {
         const decoded = fastDecode(Buffer.from(bytes), 0, bytes.length)
         const expected = referenceDecode(bytes, invalid)
@@ -137,8 +137,8 @@ describe('the plain data fast paths', () => {
 })
 
 describe('the plain data codec', () => {
-  it('encodes or rejects any value in the same way as the reference codec', () => {
-    fc.assert(
+  it('encodes or rejects any value in the same way as the reference codec', async () => {
+    await fc.assert(
       fc.property(anyValues, (value) => {
         expect(outcome(() => encodeData(value, '$', invalid))).toEqual(
           outcome(() => referenceEncode(value, '$', invalid)),
@@ -148,8 +148,8 @@ describe('the plain data codec', () => {
     )
   })
 
-  it('encodes into a buffer exactly when the value fits, and writes nothing before or after it', () => {
-    fc.assert(
+  it('encodes into a buffer exactly when the value fits, and writes nothing before or after it', async () => {
+    await fc.assert(
       fc.property(usualValues, fc.nat(9), fc.integer({ min: -16, max: 3 }), (value, offset, spare) => {
         const expected = referenceEncode(value, '$', invalid)
         const target = new Uint8Array(offset + Math.max(0, expected.length + spare)).fill(0xc1)
@@ -163,8 +163,8 @@ describe('the plain data codec', () => {
     )
   })
 
-  it('decodes or rejects corrupt input in the same way as the reference codec', () => {
-    fc.assert(
+  it('decodes or rejects corrupt input in the same way as the reference codec', async () => {
+    await fc.assert(
       fc.property(encoded, encoded, damage, (bytes, others, spoil) => {
         const damaged = spoil(bytes, others)
         expect(show(outcome(() => decodeData(damaged, invalid)))).toBe(
@@ -175,8 +175,8 @@ describe('the plain data codec', () => {
     )
   })
 
-  it('ignores the bytes outside the range that it decodes', () => {
-    fc.assert(
+  it('ignores the bytes outside the range that it decodes', async () => {
+    await fc.assert(
       fc.property(encoded, fc.uint8Array(), fc.nat(9), (bytes, before, missing) => {
         const length = Math.max(0, bytes.length - missing)
         const all = Buffer.concat([before, bytes, before])

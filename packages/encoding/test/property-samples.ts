@@ -1,5 +1,5 @@
 /** Input generators and mutations for this package's property tests. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { utf8 } from './samples.ts'
 
 /**

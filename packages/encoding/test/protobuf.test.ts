@@ -1,5 +1,5 @@
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { fromHex, toHex } from '../src/bytes.ts'
 import { EncodingError } from '../src/errors.ts'
@@ -115,7 +115,7 @@ describe('protobuf fields', () => {
     const bytes = everyKind()
     const boundaries = new Set([0])
     const whole = new FieldReader(bytes)
-    for (let size = 0; whole.next(); ) {
+    for (let size = 0; whole.next();) {
       whole.skip()
       size += whole.raw().length
       boundaries.add(size)
@@ -165,8 +165,8 @@ describe('protobuf fields', () => {
     expect(reasonOf(() => at('0a ffffffffffffffffff01').bytes())).toBe('malformed')
   })
 
-  it('in arbitrary input are skipped or rejected with a DecodeError', () => {
-    fc.assert(
+  it('in arbitrary input are skipped or rejected with a DecodeError', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         reasonOf(() => {
           const fields = new FieldReader(bytes)
@@ -177,8 +177,8 @@ describe('protobuf fields', () => {
     )
   })
 
-  it('have the encoded size that the size functions predict', () => {
-    fc.assert(
+  it('have the encoded size that the size functions predict', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 2 ** 29 - 1 }), fc.nat(20_000), (number, length) => {
         const fields = new FieldWriter()
         fields.bytes(number, new Uint8Array(length))
@@ -207,8 +207,8 @@ describe('protobuf fields', () => {
 })
 
 describe('repeated uint32', () => {
-  it('is decoded in order from packed, unpacked and mixed fields', () => {
-    fc.assert(
+  it('is decoded in order from packed, unpacked and mixed fields', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.array(fc.integer({ min: 0, max: 2 ** 32 - 1 }), { maxLength: 20 })), (groups) => {
         const fields = new FieldWriter()
         groups.forEach((group, index) => {

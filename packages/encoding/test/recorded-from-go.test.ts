@@ -1,7 +1,7 @@
 // Compares LZW with sizes and checksums recorded from Go, and snappy with another implementation.
 import { crc32 } from 'node:zlib'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { fromHex, toHex } from '../src/bytes.ts'
 import { DecodeError } from '../src/errors.ts'
@@ -78,7 +78,7 @@ describe('snappy', () => {
 
   it('interoperates with snappyjs in both directions', async () => {
     const snappyjs = await import('snappyjs')
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(
           fc.uint8Array({ maxLength: 3000 }),
@@ -97,16 +97,16 @@ describe('snappy', () => {
 })
 
 describe('text', () => {
-  it('round-trips arbitrary bytes', () => {
-    fc.assert(
+  it('round-trips arbitrary bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
         expect(encodeText(decodeText(bytes))).toEqual(new Uint8Array(bytes))
       }),
     )
   })
 
-  it('decodes valid UTF-8 in the standard way', () => {
-    fc.assert(
+  it('decodes valid UTF-8 in the standard way', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), (value) => {
         expect(encodeText(value)).toEqual(text(value))
         expect(decodeText(text(value))).toBe(value)
@@ -116,8 +116,8 @@ describe('text', () => {
 })
 
 describe('protobuf fields', () => {
-  it('throw only DecodeError for arbitrary input', () => {
-    fc.assert(
+  it('throw only DecodeError for arbitrary input', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         try {
           const fields = new FieldReader(bytes)

@@ -1,5 +1,5 @@
 // Lists of uint32 values round-trip, whether they are encoded in one field or in several.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { FieldReader, FieldWriter, RepeatedUint32 } from '../src/protobuf.ts'
 
@@ -10,8 +10,8 @@ const run = fc
     Array.from({ length }, (_, at) => Math.imul(at + seed + 1, 2_654_435_761) >>> (32 - bits)),
   )
 
-it('repeated uint32 lists round-trip when split across fields and read interleaved', () => {
-  fc.assert(
+it('repeated uint32 lists round-trip when split across fields and read interleaved', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.array(run, { maxLength: 3 }), { maxLength: 8 }), (lists) => {
       const collectors = lists.map(() => new RepeatedUint32())
       // Interleave the reads: the first field of every list, then the second, and so on.

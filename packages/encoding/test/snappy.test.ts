@@ -1,5 +1,5 @@
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import * as snappyjs from 'snappyjs'
 import { describe, expect, it } from 'vitest'
 import { fromHex, toHex } from '../src/bytes.ts'
@@ -60,8 +60,8 @@ describe('snappy', () => {
     expect(uncompressSnappy(fromHex(block), 6)).toEqual(utf8('ababab'))
   })
 
-  it('interoperates with snappyjs in both directions', () => {
-    fc.assert(
+  it('interoperates with snappyjs in both directions', async () => {
+    await fc.assert(
       fc.property(inputs, (input) => {
         expect(Uint8Array.from(snappyjs.uncompress(compressSnappy(input)))).toEqual(Uint8Array.from(input))
         expect(uncompressSnappy(snappyjs.compress(input), input.length)).toEqual(Uint8Array.from(input))
@@ -70,10 +70,10 @@ describe('snappy', () => {
     )
   })
 
-  it('builds a block from compressed and literal pieces that snappyjs can also decode', () => {
+  it('builds a block from compressed and literal pieces that snappyjs can also decode', async () => {
     const lengths = fc.constantFrom(0, 1, 59, 60, 61, 255, 256, 257, 65_536, 65_537, 70_000)
     const pieces = fc.array(fc.tuple(fc.boolean(), lengths, fc.constantFrom(1, 255)), { maxLength: 6 })
-    fc.assert(
+    await fc.assert(
       fc.property(pieces, (all) => {
         const block = new SnappyPieces()
         const whole = all.map(([isPlain, length, mask]) => {
@@ -116,9 +116,9 @@ describe('snappy', () => {
     expect(reasonOf(() => uncompressSnappy(fromHex(block), 2 ** 31))).toBe(reason)
   })
 
-  it('decompresses into a supplied buffer if the output fits, regardless of its previous contents', () => {
+  it('decompresses into a supplied buffer if the output fits, regardless of its previous contents', async () => {
     const room = new Uint8Array(1000).fill(0xee)
-    fc.assert(
+    await fc.assert(
       fc.property(inputs, (input) => {
         const output = uncompressSnappy(compressSnappy(input), 4000, room)
         expect(output).toEqual(input)
@@ -132,8 +132,8 @@ describe('snappy', () => {
     expect(reasonOf(() => uncompressSnappy(fromHex('41040861fa0100'), 64))).toBe('too-large')
   })
 
-  it('decodes arbitrary bytes within its output limit or throws a DecodeError', () => {
-    fc.assert(
+  it('decodes arbitrary bytes within its output limit or throws a DecodeError', async () => {
+    await fc.assert(
       fc.property(inputs, fc.nat(), fc.integer({ min: 1, max: 255 }), (input, at, mask) => {
         const block = compressSnappy(input)
         block[at % block.length]! ^= mask

@@ -1,7 +1,7 @@
 // A cached string always equals what `decodeText` returns.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeText, MAX_CACHED_TEXT_BYTES, TextCache } from '../src/text.ts'
 import { utf8 } from './samples.ts'
@@ -9,13 +9,13 @@ import { utf8 } from './samples.ts'
 const decode = (cache: TextCache, bytes: Uint8Array): string => cache.decode(bytes, 0, bytes.length)
 
 describe('TextCache', () => {
-  it('returns the same string as decodeText on hits and misses', () => {
+  it('returns the same string as decodeText on hits and misses', async () => {
     const cache = new TextCache()
     // Use a small alphabet, so that strings repeat, differ only slightly, and contain invalid bytes, zeros and partial
     // UTF-8.
     const letters = fc.constantFrom(0x00, 0x61, 0x62, 0x80, 0xc3, 0xff)
     const texts = fc.array(letters, { maxLength: MAX_CACHED_TEXT_BYTES + 3 }).map((all) => Uint8Array.from(all))
-    fc.assert(
+    await fc.assert(
       fc.property(texts, (bytes) => {
         for (let time = 0; time < 2; time++) expect(decode(cache, bytes)).toBe(decodeText(bytes))
       }),

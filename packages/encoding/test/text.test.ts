@@ -1,5 +1,5 @@
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { fromHex, toHex } from '../src/bytes.ts'
 import { compareBytes, compareText, decodeText, encodeText, textSize, writeText } from '../src/text.ts'
@@ -13,8 +13,8 @@ const nearlyText = fc
   .map((parts) => Uint8Array.from(parts.flatMap((part) => [...part])))
 
 describe('text', () => {
-  it('round-trips arbitrary bytes', () => {
-    fc.assert(
+  it('round-trips arbitrary bytes', async () => {
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 100 }), nearlyText), (bytes) => {
         const text = decodeText(bytes)
         expect(toHex(encodeText(text))).toBe(toHex(bytes))
@@ -24,8 +24,8 @@ describe('text', () => {
     )
   })
 
-  it('matches TextEncoder and TextDecoder for valid UTF-8', () => {
-    fc.assert(
+  it('matches TextEncoder and TextDecoder for valid UTF-8', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme', maxLength: 60 }), (text) => {
         expect(toHex(encodeText(text))).toBe(toHex(utf8(text)))
         expect(decodeText(utf8(text))).toBe(text)
@@ -59,8 +59,8 @@ describe('text', () => {
     expect(toHex(target)).toBe(`0000${toHex(utf8('naïve'))}0000`)
   })
 
-  it('sorts in the order of its UTF-8 bytes', () => {
-    fc.assert(
+  it('sorts in the order of its UTF-8 bytes', async () => {
+    await fc.assert(
       fc.property(nearlyText, nearlyText, nearlyText, (common, left, right) => {
         const [a, b] = [decodeText(Uint8Array.of(...common, ...left)), decodeText(Uint8Array.of(...common, ...right))]
         expect(Math.sign(compareText(a, b))).toBe(Math.sign(compareBytes(encodeText(a), encodeText(b))))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   ByteReader,
@@ -53,8 +53,8 @@ describe('varints', () => {
     expect(readVarint53(reader(hex))).toBe(value)
   })
 
-  it('round-trip any 64-bit value', () => {
-    fc.assert(
+  it('round-trip any 64-bit value', async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }), (value) => {
         const bytes = written((writer) => writeUvarint64(writer, value))
         expect(readUvarint64(new ByteReader(bytes))).toBe(value)

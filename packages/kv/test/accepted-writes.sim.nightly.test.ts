@@ -2,7 +2,7 @@
 // plain JavaScript.
 import { runInNewContext } from 'node:vm'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { KvStore } from '../src/store/kv-store.ts'
 import { KvError } from '../src/types/errors.ts'
@@ -74,7 +74,7 @@ describe('a write with arguments of any type', () => {
     'is either rejected with a code, or read identically by the writer, a peer and a restarted store: %s',
     async (_, type, edit) => {
       let acceptedCount = 0
-      const property = fc.asyncProperty(fc.array(write, { minLength: 1, maxLength: 4 }), async (writes) => {
+      const property = fc.property(fc.array(write, { minLength: 1, maxLength: 4 }), async (writes) => {
         const stores = new Stores()
         const [store, peer] = [stores.start(writes[0]!.writer), stores.start('peer')]
         for (const each of writes)

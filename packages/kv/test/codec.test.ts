@@ -1,7 +1,7 @@
 // Tests the encoding of pairs and full states against recorded dskit messages and corrupt input.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeFullState, decodePair, encodeFullState, encodePair, type KvPair } from '../src/replica/codec.ts'
 import { asUnixMs } from '../src/types/system.ts'
@@ -83,7 +83,7 @@ describe('a key-value pair', () => {
     expect(encodePair(decodePair(bytes)!)).toEqual(bytes)
   })
 
-  it('survives an encoding round trip', () => {
+  it('survives an encoding round trip', async () => {
     const pair = fc.record({
       key: fc.string({ unit: 'grapheme' }),
       value: fc.uint8Array({ maxLength: 300 }),
@@ -91,15 +91,15 @@ describe('a key-value pair', () => {
       deleted: fc.boolean(),
       updateTimeMs: fc.integer({ min: 0, max: 8.64e15 }).map(asUnixMs),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(pair, (original) => {
         expect(decodePair(encodePair(original))).toEqual(original)
       }),
     )
   })
 
-  it('never makes the decoder throw on arbitrary bytes', () => {
-    fc.assert(
+  it('never makes the decoder throw on arbitrary bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         decodePair(bytes)
         decodeFullState(bytes)

@@ -1,7 +1,7 @@
 // Tests the three ways to reset a counter: clear(), deleting the key, and fixed windows.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeSnapshot, encodePair, encodeSnapshot } from '../src/replica/codec.ts'
 import type { KvStore } from '../src/store/kv-store.ts'
@@ -35,7 +35,7 @@ describe('clear() concurrent with add(100)', () => {
     expect(values(a, b)).toEqual([0, 0])
   })
 
-  it('preserves exactly the increments that no clear() observed, in any order of edits and state exchanges', () => {
+  it('preserves exactly the increments that no clear() observed, in any order of edits and state exchanges', async () => {
     const step = fc.record({
       does: fc.constantFrom('add', 'add', 'clear', 'hear', 'hear', 'hear'),
       who: fc.nat(2),
@@ -72,7 +72,7 @@ describe('clear() concurrent with add(100)', () => {
       expect(replicas.map(({ state }) => state.value)).toEqual([sum, sum, sum])
       expect(new Set(replicas.map(({ state }) => counter.encode(state).join())).size).toBe(1)
     })
-    fc.assert(property, { numRuns: runs(1000) })
+    await fc.assert(property, { numRuns: runs(1000) })
   })
 })
 

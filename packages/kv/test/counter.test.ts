@@ -1,5 +1,5 @@
 // Tests the counter's merge laws, and that no add is lost or counted twice.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { checkLaws } from '../src/laws.ts'
 import { KvStore } from '../src/store/kv-store.ts'
@@ -103,14 +103,14 @@ describe('a counter', () => {
     expect(b.get('hits', counter)?.value).toBe(6)
   })
 
-  it('loses nothing and counts nothing twice, in whatever order replicas exchange their states', () => {
+  it('loses nothing and counts nothing twice, in whatever order replicas exchange their states', async () => {
     const step = fc.record({
       does: fc.constantFrom('add', 'hear'),
       who: fc.nat(2),
       from: fc.nat(2),
       amount: fc.integer({ min: -9, max: 9 }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
         const replicas = [0, 1, 2].map(() => counter.empty())
         let sum = 0

@@ -1,5 +1,5 @@
 // Tests counters against the deletion log, in every order of exchanges.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { KvStore } from '../src/store/kv-store.ts'
 import { counter } from '../src/values/counter.ts'
@@ -16,7 +16,7 @@ describe('a store with a deletion log', () => {
     async (how, awayMs) => {
       const meetings = fc.array(fc.tuple(fc.nat(3), fc.nat(3)), { maxLength: 8 })
       await fc.assert(
-        fc.asyncProperty(meetings, async (order) => {
+        fc.property(meetings, async (order) => {
           const { system, make, tell } = stores()
           const all = [make(), make(), make(), make()]
           const [clearer, witness, away, neighbour] = all as [KvStore, KvStore, KvStore, KvStore]

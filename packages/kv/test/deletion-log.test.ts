@@ -1,5 +1,5 @@
 // Tests the deletion log: its merge, its size limit, its replication, and its effect on stored values.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { encodeFullState, encodePair } from '../src/replica/codec.ts'
 import { DeletionLog, RECORDS_PER_STEP } from '../src/replica/deletion-log.ts'
@@ -22,9 +22,9 @@ function logOf(removals: readonly (readonly [name: number, atMs: number])[], max
 }
 
 describe('the deletion log', () => {
-  it('converges to the latest removal of each part, and to the same digests, in every merge order', () => {
+  it('converges to the latest removal of each part, and to the same digests, in every merge order', async () => {
     const removals = fc.array(fc.tuple(fc.nat(300), fc.integer({ min: 1, max: 50 })), { size: 'medium' })
-    fc.assert(
+    await fc.assert(
       fc.property(removals, removals, (left, right) => {
         const [a, b] = [logOf(left), logOf(right)]
         for (const part of a.encodeUnlike(b.sums(), 200)) b.merge(part, NOW)
@@ -51,12 +51,12 @@ describe('the deletion log', () => {
     expect(other.sums()).toEqual(full.sums())
   })
 
-  it('chooses the same eviction cutoff time as sorting the records would', () => {
+  it('chooses the same eviction cutoff time as sorting the records would', async () => {
     const times = fc.array(fc.oneof(fc.integer({ min: 1, max: NOW }), fc.integer({ min: NOW - 9, max: NOW })), {
       minLength: 17,
       maxLength: 17,
     })
-    fc.assert(
+    await fc.assert(
       fc.property(times, (all) => {
         const log = logOf([...all.entries()], 16)
         const horizonMs = all.toSorted((a, b) => a - b)[2]!

@@ -1,7 +1,7 @@
 // The indexes that find expired entries and keys agree with a scan.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { DueKeys } from '../src/replica/due-keys.ts'
 import { ChunkedMap } from '../src/values/chunked-map.ts'
@@ -10,8 +10,8 @@ describe('the timestamp index of a large map', () => {
   const slot = fc.oneof(fc.nat(40), fc.nat(1500))
   const change = fc.tuple(slot, fc.option(fc.nat(100), { nil: undefined }))
 
-  it('finds the same entries as a scan, in every version', () => {
-    fc.assert(
+  it('finds the same entries as a scan, in every version', async () => {
+    await fc.assert(
       fc.property(fc.nat(1500), fc.array(fc.array(change), { maxLength: 6 }), fc.nat(100), (size, writes, time) => {
         const timed = (ms: number) => ({ earliestExpiryMs: ms, oldestTombstoneMs: 100 - ms })
         let map = ChunkedMap.empty<ReturnType<typeof timed>>()
@@ -40,9 +40,9 @@ describe('the timestamp index of a large map', () => {
 })
 
 describe('the priority queue of keys by expiry time', () => {
-  it('always returns the key with the earliest time first', () => {
+  it('always returns the key with the earliest time first', async () => {
     const step = fc.tuple(fc.nat(30).map(String), fc.option(fc.nat(50), { nil: undefined }))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 200, size: 'max' }), (steps) => {
         const [queue, model] = [new DueKeys(), new Map<string, number>()]
         for (const [key, at] of steps) {

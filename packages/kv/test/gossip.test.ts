@@ -1,7 +1,7 @@
 // Tests which changes the state machines send to each other, and which they omit.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodePair, encodePair } from '../src/replica/codec.ts'
 import { asUnixMs } from '../src/types/system.ts'
@@ -87,7 +87,7 @@ describe('three peers', () => {
     expect(z.seen('k')).toEqual({ a: 'v' })
   })
 
-  it('converge after arbitrary edits and losses, given one round of push/pulls', () => {
+  it('converge after arbitrary edits and losses, given one round of push/pulls', async () => {
     const edit = fc.record({
       peer: fc.nat(2),
       name: fc.constantFrom('a', 'b', 'c', 'd'),
@@ -96,7 +96,7 @@ describe('three peers', () => {
       pass: fc.integer({ min: 0, max: 3 }),
       reaches: fc.array(fc.boolean(), { minLength: 3, maxLength: 3 }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(edit, { minLength: 1, maxLength: 20 }), (edits) => {
         const peers = [new Peer(), new Peer(), new Peer()] as const
         for (const { peer, name, kind, value, pass, reaches } of edits) {

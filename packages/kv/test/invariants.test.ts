@@ -3,7 +3,7 @@
 // and of the parts that such a cluster does not reach. A class without `assertInvariants` is checked from outside.
 import { sumOf } from '@hearsay/runtime/internal'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { AntiEntropy } from '../src/anti-entropy/anti-entropy.ts'
 import { UnappliedPairs } from '../src/anti-entropy/unapplied-pairs.ts'
@@ -79,7 +79,7 @@ describe('a store in a cluster', () => {
   }
 
   it('keeps its invariants through writes, deletions, faults, restarts and leaves', async () => {
-    const property = fc.asyncProperty(history(40), fc.nat(), async (steps, setup) => {
+    const property = fc.property(history(40), fc.nat(), async (steps, setup) => {
       const cluster = new ComposedMembers(setup % 4 > 0)
       const store = { ...options, notifyIntervalMs: choose([0, 500], setup >> 2) }
       const members = [await cluster.start('m0', undefined, { store })]
@@ -317,7 +317,7 @@ describe('a table at its limits', () => {
     },
   }
 
-  it.each(Object.keys(tables))('%s keeps its invariants', (name) => {
+  it.each(Object.keys(tables))('%s keeps its invariants', async (name) => {
     const property = fc.property(history(40), (steps) => {
       const [check, actions] = tables[name]!()
       for (const [step, pick] of steps) {
@@ -325,7 +325,7 @@ describe('a table at its limits', () => {
         check()
       }
     })
-    fc.assert(property, { numRuns: runs(80, 8) })
+    await fc.assert(property, { numRuns: runs(80, 8) })
   })
 })
 
@@ -333,7 +333,7 @@ describe('a part with stand-ins around it', () => {
   it.each(Object.keys(subjects))(
     'keeps the invariants of %s',
     async (name) => {
-      const property = fc.asyncProperty(history(30), async (steps) => {
+      const property = fc.property(history(30), async (steps) => {
         const [check, actions] = await subjects[name]!()
         check()
         for (const [step, pick] of steps) {

@@ -2,7 +2,7 @@
 // entries, and use the naive algorithm, which visits every entry, as the oracle.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { KvStore } from '../src/store/kv-store.ts'
 import { asUnixMs } from '../src/types/system.ts'
@@ -87,11 +87,11 @@ describe('the incremental algorithm for large maps and sets', () => {
   const name = fc.nat(200).map((at) => `n${at}`)
   const names = fc.array(name, { maxLength: 60 })
 
-  it.each(kinds)('gives the same result as the naive one for %s', (_, codec, edit) => {
+  it.each(kinds)('gives the same result as the naive one for %s', async (_, codec, edit) => {
     const type = codec as unknown as typeof lastWriterMap
     const add = edit as unknown as (state: LastWriterMap<PlainValue>, name: string) => LastWriterMap<PlainValue>
     const step = fc.record({ added: names, removed: names, isStale: fc.boolean() })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 8 }), (steps) => {
         let [state, earlier] = [type.empty(), type.empty()]
         for (const [index, { added, removed, isStale }] of steps.entries()) {

@@ -2,7 +2,7 @@
 // event loop.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { encodeFullState, encodePair } from '../src/replica/codec.ts'
 import { Reading } from '../src/replica/reading.ts'
@@ -129,7 +129,7 @@ describe('a large value', () => {
     expect([namesOf(peer, 'a'), namesOf(peer, 'b')]).toEqual([['fine'], ['fine']])
   })
 
-  it('gives the same merge results as a small value, in the same order', () => {
+  it('gives the same merge results as a small value, in the same order', async () => {
     const letter = fc.record({
       key: fc.constantFrom('a', 'b', 'c'),
       name: fc.constantFrom('p', 'q', 'r'),
@@ -158,7 +158,7 @@ describe('a large value', () => {
       while (peer.system.io() > 0);
       return seen
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(letter, { maxLength: 20 }), (letters) => {
         expect(outcome(slowType(), letters)).toEqual(outcome(mapType, letters))
       }),

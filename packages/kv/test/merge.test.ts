@@ -1,7 +1,7 @@
 // Tests how one state machine merges received pairs and local edits.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodePair } from '../src/replica/codec.ts'
 import { contents, GONE, mapType, Peer, START, stateOf } from './machine-peer.ts'
@@ -128,13 +128,13 @@ describe('merging', () => {
     expect(peer.machine.size).toBe(0)
   })
 
-  it('has the same result in every order of arrival', () => {
+  it('has the same result in every order of arrival', async () => {
     const written = fc.tuple(fc.constantFrom('a', 'b', 'c'), fc.option(fc.nat(3), { nil: undefined }), fc.nat(5))
     const news = fc.array(fc.array(written, { minLength: 1, maxLength: 3 }), { minLength: 1, maxLength: 6 })
     const withOrder = news.chain((all) =>
       fc.tuple(fc.constant(all), fc.shuffledSubarray(all, { minLength: all.length })),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(withOrder, ([arrival, shuffled]) => {
         const ends = [arrival, shuffled, [...arrival].reverse()].map((order) => {
           const peer = new Peer()

@@ -1,7 +1,7 @@
 // The value codec encodes and decodes only plain data, even if the input is hostile.
 import { MAX_VALUE_FIELDS, MAX_VALUE_OBJECTS } from '@hearsay/encoding/internal'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Packr } from 'msgpackr'
 import { describe, expect, it } from 'vitest'
 import { decodeValue, encodeValue, MAX_VALUE_DEPTH, type PlainValue } from '../src/values/msgpack.ts'
@@ -71,8 +71,8 @@ describe('the decoder rejects hostile MessagePack', () => {
     expect(() => decodeValue(bytes)).toThrowError(refusal)
   })
 
-  it('in any form, always with a KvError', () => {
-    fc.assert(
+  it('in any form, always with a KvError', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         try {
           encodeValue(decodeValue(bytes))
@@ -113,8 +113,8 @@ describe('plain data', () => {
     ),
   })).value
 
-  it('survives an encoding round trip', () => {
-    fc.assert(
+  it('survives an encoding round trip', async () => {
+    await fc.assert(
       fc.property(plain, (value) => {
         expect(decodeValue(encodeValue(value))).toEqual(value)
       }),

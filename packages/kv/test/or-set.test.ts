@@ -1,7 +1,7 @@
 // Tests the add-wins set: its merge laws, its own rules, and lagging replicas against a model.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { checkLaws, type Random } from '../src/laws.ts'
 import { decodeFullState } from '../src/replica/codec.ts'
@@ -147,14 +147,14 @@ describe('a set', () => {
 
 describe('set replicas that receive changes late', () => {
   // The model: an element exists if no removal has seen one of its additions.
-  it('match the model once every replica has every change', () => {
+  it('match the model once every replica has every change', async () => {
     const step = fc.record({
       does: fc.constantFrom('add', 'delete', 'hear', 'clear'),
       who: fc.nat(2),
       from: fc.nat(2),
       what: fc.constantFrom('p', 'q', 'r'),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30, size: 'max' }), (steps) => {
         const replicas = [0, 1, 2].map(() => ({
           state: words.empty(),

@@ -1,5 +1,5 @@
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { NEIGHBOURS, Overlay } from '../src/connections/overlay.ts'
 
@@ -11,9 +11,9 @@ const viewOf = (self: string, all: readonly string[], previous?: Overlay) =>
     previous,
   )
 
-it('Overlay.spans() returns exactly the other members whose names are in the given range', () => {
+it('Overlay.spans() returns exactly the other members whose names are in the given range', async () => {
   const name = fc.stringMatching(/^[a-d]{0,3}$/)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(name, { minLength: 1 }), name, name, (all, from, to) => {
       const overlay = viewOf(all[0]!, all)
       const isInRange = (each: string) => (from <= to ? from <= each && each < to : from <= each || each < to)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type ChangeNote, PendingChanges } from '../src/replica/pending-changes.ts'
 import { asUnixMs } from '../src/types/system.ts'
@@ -14,9 +14,9 @@ const note = (key: string, version: number): ChangeNote => ({
 })
 
 describe('pending changes', () => {
-  it("are coalesced per key, and dequeued in the order of each key's first change", () => {
+  it("are coalesced per key, and dequeued in the order of each key's first change", async () => {
     const step = fc.constantFrom('a', 'b', 'c', 'd', 'take')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const pending = new PendingChanges()
         const expected = new Map<string, number[]>()

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { asUnixMs, KvStore, register } from '../src/index.ts'
 import { EntryTable } from '../src/replica/entries.ts'
@@ -7,10 +7,10 @@ import { KeyIndex } from '../src/replica/key-index.ts'
 import { PrefixIndex } from '../src/replica/prefix-index.ts'
 import { StoreClock } from '../src/replica/store-clock.ts'
 
-it('the prefix index finds the same keys, sorted, as a scan of a Set', () => {
+it('the prefix index finds the same keys, sorted, as a scan of a Set', async () => {
   const prefixes = ['', 'a', 'a/', 'a/1', 'a/12', 'b', 'b/999', 'c', '\uffff']
   const range = fc.record({ folder: fc.constantFrom('a/', 'b/', 'a', '\uffff'), from: fc.nat(900), count: fc.nat(700) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.boolean(), range), { maxLength: 8 }), (steps) => {
       const index = new PrefixIndex()
       const model = new Set<string>()
@@ -54,12 +54,12 @@ it('keys(prefix) lists the keys from before and after its first call, sorted', a
   store.close()
 })
 
-it('the prefix index returns the keys after a given one, up to a limit', () => {
+it('the prefix index returns the keys after a given one, up to a limit', async () => {
   const keys = Array.from({ length: 900 }, (_, at) => `${'abc'[at % 3]}/${at}`)
   const index = new PrefixIndex()
   for (const key of keys) index.add(key)
   const after = fc.constantFrom('', 'a', 'b/', 'd', ...keys)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom('', 'b/', 'b/1'), after, fc.nat(400), (prefix, last, limit) => {
       const expected = keys.filter((key) => key.startsWith(prefix) && key > last).sort()
       expect(index.find(prefix, last, limit)).toEqual(expected.slice(0, limit))
@@ -73,7 +73,7 @@ it('an index that is built in steps follows the keys that are created, deleted a
   const value = store.get('key')
   store.close()
   const step = fc.tuple(fc.constantFrom('set', 'delete', 'remove', 'index'), fc.constantFrom(...'abcdefgh'))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
       const table = new EntryTable(0, () => 0, new StoreClock())
       const time = asUnixMs(0)

@@ -1,7 +1,7 @@
 // A value that readers would reject is rejected on write, with the limit in the message, so that no accepted write is
 // lost.
 import { MAX_VALUE_FIELDS } from '@hearsay/encoding/internal'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { KvStore } from '../src/store/kv-store.ts'
 import { asUnixMs } from '../src/types/system.ts'
@@ -46,7 +46,7 @@ describe('a value with more items than the decoder accepts', () => {
     expect(() => register.empty().set(list.slice(1))).not.toThrow()
   })
 
-  it('is detected without encoding, because maps and sets count their items', () => {
+  it('is detected without encoding, because maps and sets count their items', async () => {
     const edits = fc.array(fc.tuple(fc.constantFrom('a', 'b', 'c'), fc.constantFrom('add', 'remove', 'ttl')))
     const counts = (type: AnyValueType, change: (state: never, name: string, how: string) => unknown) =>
       fc.property(edits, (steps) => {
@@ -59,12 +59,12 @@ describe('a value with more items than the decoder accepts', () => {
       })
     const elementOf = (name: string): PlainValue => ({ b: { x: 1, y: 2 }, c: { y: 2, x: 1 } })[name] ?? name
     const ttl = (how: string) => (how === 'ttl' ? { ttlMs: 1e6 } : {})
-    fc.assert(
+    await fc.assert(
       counts(lastWriterMap, (map: ReturnType<typeof lastWriterMap.empty>, name, how) =>
         how === 'remove' ? map.delete(name) : map.set(name, 1, ttl(how)),
       ),
     )
-    fc.assert(
+    await fc.assert(
       counts(orSet, (set: ReturnType<typeof orSet.empty>, name, how) =>
         how === 'remove' ? set.delete(elementOf(name)) : set.add(elementOf(name), ttl(how)),
       ),

@@ -1,5 +1,5 @@
 // A corrupt snapshot is rejected, a recent one is merged, and a stale one does not resurrect removed data.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeSnapshot, encodePair, encodeSnapshot } from '../src/replica/codec.ts'
 import { KvStore } from '../src/store/kv-store.ts'
@@ -142,7 +142,7 @@ describe('a snapshot', () => {
     }
     expect(code(whole)).toBe('none')
     for (let cut = 0; cut < whole.length; cut++) expect(code(whole.subarray(0, cut))).toBe('SNAPSHOT_DAMAGED')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(whole.length - 1), fc.integer({ min: 1, max: 255 }), (at, flip) => {
         const bytes = whole.slice()
         bytes[at]! ^= flip
@@ -150,7 +150,8 @@ describe('a snapshot', () => {
       }),
     )
     expect(code(new Uint8Array([...whole, 0]))).toBe('SNAPSHOT_DAMAGED')
-    expect(code(fc.sample(fc.uint8Array({ minLength: 100, maxLength: 100 }), 1)[0]!)).toBe('SNAPSHOT_DAMAGED')
+    const [noise] = await fc.sample(fc.uint8Array({ minLength: 100, maxLength: 100 }), { numRuns: 1 })
+    expect(code(noise!)).toBe('SNAPSHOT_DAMAGED')
   })
 
   it('is merged except for pairs that cannot be decoded', () => {

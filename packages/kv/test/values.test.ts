@@ -1,7 +1,7 @@
 // Tests the merge laws and the specific rules of `register` and `lastWriterMap`.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { checkLaws, type Random } from '../src/laws.ts'
 import { asUnixMs, MAX_CLOCK_SKEW_MS } from '../src/types/system.ts'
@@ -172,13 +172,13 @@ describe('a last-writer map', () => {
 })
 
 describe('a chunked map', () => {
-  it('has the same content as a Map, and its earlier versions do not change', () => {
+  it('has the same content as a Map, and its earlier versions do not change', async () => {
     const name = fc.integer({ min: 0, max: 150 }).map(String)
     const step = fc.record({
       from: fc.nat(),
       changes: fc.array(fc.tuple(name, fc.option(fc.nat(), { nil: undefined })), { maxLength: 40 }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 25 }), (steps) => {
         const versions = [{ map: ChunkedMap.empty<{ v: number }>(), model: new Map<string, number>() }]
         for (const { from, changes } of steps) {

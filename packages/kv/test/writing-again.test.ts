@@ -1,7 +1,7 @@
 // Tests writes to a deleted key, for types with `writtenAfter`, in every order of arrival.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeFullState, decodePair, encodePair } from '../src/replica/codec.ts'
 import { KvStore } from '../src/store/kv-store.ts'
@@ -263,8 +263,8 @@ describe('any order of writes and deletions', () => {
     waits: fc.nat(3),
   })
 
-  it("converges to each entry's last write after the last deletion, including through dskit members", () => {
-    fc.assert(
+  it("converges to each entry's last write after the last deletion, including through dskit members", async () => {
+    await fc.assert(
       fc.property(
         fc.array(step, { maxLength: 40 }),
         fc.array(fc.nat(5), { minLength: 3, maxLength: 3 }),

@@ -3,7 +3,7 @@
 
 import { runs } from '@hearsay/vitest-config/runs'
 import { formatAddress } from '@hearsay/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { AddressColumn, hashEndpoint } from '../src/table/endpoint-index.ts'
 
@@ -18,8 +18,8 @@ const short = fc.array(v4, { maxLength: 40 })
 const mixed = fc.array(fc.oneof(v4, mapped, v6), { maxLength: 40 })
 
 describe('AddressColumn', () => {
-  it('matches an array model, and finds an address in both its 4-byte and 16-byte forms', () => {
-    fc.assert(
+  it('matches an array model, and finds an address in both its 4-byte and 16-byte forms', async () => {
+    await fc.assert(
       fc.property(short, mixed, fc.array(fc.nat(79), { maxLength: 20 }), (first, then, changed) => {
         const column = new AddressColumn()
         const model: Uint8Array[] = []

@@ -1,6 +1,6 @@
 // An `AgeList` stays sorted, and the queue's access pattern stays cheap. Random operations are compared with an array,
 // and search steps are counted while old items are sent and new ones arrive.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { AgeList } from '../src/dissemination/broadcast-order.ts'
 
@@ -34,9 +34,9 @@ class Item {
 }
 
 describe('AgeList', () => {
-  it('matches a sorted array under random operations', () => {
+  it('matches a sorted array under random operations', async () => {
     const step = fc.record({ does: fc.constantFrom('insert', 'insert', 'remove', 'newest'), number: fc.nat(300) })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 150, size: 'max' }), (steps) => {
         const list = new AgeList<Item>()
         let plain: Item[] = []

@@ -3,7 +3,7 @@
 
 import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { Part } from '@hearsay/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { BroadcastQueue } from '../src/dissemination/broadcast-queue.ts'
 import type { BroadcastClass, BroadcastEnd } from '../src/types/broadcast.ts'
@@ -104,12 +104,12 @@ const step = fc.oneof(
 describe('a broadcast queue with many items', () => {
   it.each([1, 2, ...nightlyOnly(3, 4, 5, 6)])(
     'matches a reference queue that is sorted at every step (seed %i)',
-    (seed) => {
+    async (seed) => {
       const queue = new BroadcastQueue()
       const plain = new PlainQueue()
       const ends: string[] = []
       let [id, longest] = [0, 0]
-      for (const each of fc.sample(step, { seed, numRuns: 2000 })) {
+      for (const each of await fc.sample(step, { seed, numRuns: 2000 })) {
         if ('lane' in each) {
           const { lane, key, size } = each
           const added = ++id

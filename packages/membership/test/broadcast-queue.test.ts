@@ -4,7 +4,7 @@
 import { runs } from '@hearsay/vitest-config/runs'
 import { Part } from '@hearsay/wire'
 import { MAX_STREAM_USER_BYTES } from '@hearsay/wire/internal'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   BroadcastQueue,
@@ -154,8 +154,8 @@ describe('filling a packet', () => {
     }
   })
 
-  it('never selects an item twice, and respects the byte budget and part limit', () => {
-    fc.assert(
+  it('never selects an item twice, and respects the byte budget and part limit', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.integer({ min: 2, max: 200 }), { maxLength: 60 }),
         fc.integer({ min: 0, max: 900 }),
@@ -333,7 +333,7 @@ interface Model {
 }
 
 describe('the broadcast queue', () => {
-  it('matches a list that is sorted at every step', () => {
+  it('matches a list that is sorted at every step', async () => {
     const name = fc.constantFrom('A', 'B', 'C')
     const step = fc.oneof(
       fc.record({
@@ -346,7 +346,7 @@ describe('the broadcast queue', () => {
       }),
       fc.record({ fill: fc.integer({ min: 0, max: 40 }) }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const queue = new BroadcastQueue()
         let model: Model[] = []

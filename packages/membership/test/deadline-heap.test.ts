@@ -2,7 +2,7 @@
 // is compared with a sorted array.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { DeadlineHeap, Deadlines, deadlineOrder, type Timed } from '../src/table/deadlines.ts'
 
@@ -27,8 +27,8 @@ const operation = fc.record({
 })
 
 describe('DeadlineHeap', () => {
-  it('matches a sorted array under random operations', () => {
-    fc.assert(
+  it('matches a sorted array under random operations', async () => {
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 150, size: 'max' }), (operations) => {
         const deadlines = new Deadlines()
         const heap = new DeadlineHeap<Ticket>(deadlines, deadlineOrder.relay)

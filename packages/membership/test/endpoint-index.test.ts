@@ -2,7 +2,7 @@
 // few distinct hashes so that chains are long.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { EndpointIndex, MAX_CHAIN_STEPS } from '../src/table/endpoint-index.ts'
 
@@ -25,8 +25,8 @@ const operation = fc.record({
 })
 
 describe('EndpointIndex', () => {
-  it('finds exactly the records that it contains, after any operations', () => {
-    fc.assert(
+  it('finds exactly the records that it contains, after any operations', async () => {
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 300, size: 'max' }), (operations) => {
         const hashes = new Map<number, number>()
         const index = new EndpointIndex((record) => hashes.get(record)!)

@@ -1,6 +1,6 @@
 // Failed members are remembered in order of failure, even after their records are reaped and their indices reused.
 // Random failures, rejoins and removals are compared with a Map keyed by name.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { FailedContacts } from '../src/joining/failed-contacts.ts'
 import { PeerColumns } from '../src/table/member-table.ts'
@@ -15,10 +15,10 @@ const step = fc.record({
 })
 
 describe('FailedContacts', () => {
-  it('matches a map keyed by name under random failures, rejoins and removals', () => {
+  it('matches a map keyed by name under random failures, rejoins and removals', async () => {
     let longest = 0
     let withoutRecord = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
         const table = new PeerColumns({ ...record(1), status: 'alive' })
         const contacts = new FailedContacts(table)

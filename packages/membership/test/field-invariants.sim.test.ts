@@ -3,16 +3,16 @@
 
 import { runs } from '@hearsay/vitest-config/runs'
 import type { Ping } from '@hearsay/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { lan } from '../src/types/tuning.ts'
 import { Bench, indirectPingFor, packets, probing } from './harness.ts'
 import { inputsOf, peer, step, tuning } from './history.ts'
 import { World } from './virtual-world.ts'
 
-it("a state machine's invariants hold after every step", () => {
+it("a state machine's invariants hold after every step", async () => {
   const history = fc.array(step, { minLength: 15, maxLength: 15 })
-  fc.assert(
+  await fc.assert(
     fc.property(history, fc.nat(1000), (steps, seed) => {
       const bench = new Bench({ tuning: { ...tuning, rejoin: lan.rejoin }, seed })
       for (const [at, status] of (['alive', 'left', 'dead'] as const).entries()) bench.known(2 + at, status, 1)
@@ -48,7 +48,7 @@ it("a member's invariants hold during joins, partitions and crashes", async () =
     maxLength: 10,
   })
   await fc.assert(
-    fc.asyncProperty(history, async (steps) => {
+    fc.property(history, async (steps) => {
       const world = new World()
       const network = world.network({ delayMs: () => 1 })
       const member = world.member('a', network, { logger: false })

@@ -7,7 +7,7 @@
 import { runs } from '@hearsay/vitest-config/runs'
 import type { NodeState, PacketMessage } from '@hearsay/wire'
 import { defaultVersions } from '@hearsay/wire/internal'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect } from 'vitest'
 import type { Effect, Input } from '../src/types/inputs-effects.ts'
 import type { Member } from '../src/types/members.ts'
@@ -120,7 +120,11 @@ const MOST_ROUNDS = 50
  * Runs random histories and passes every transition to `check`. Runs more until the check has applied to at least
  * `least` transitions.
  */
-export function always(check: (moment: Moment) => boolean | undefined, least = 25, policy: Partial<Policy> = {}): void {
+export async function always(
+  check: (moment: Moment) => boolean | undefined,
+  least = 25,
+  policy: Partial<Policy> = {},
+): Promise<void> {
   let looked = 0
   const history = fc.property(fc.array(step, { maxLength: 40, size: 'max' }), fc.nat(1000), (steps, seed) => {
     const bench = new Bench({ tuning, seed, policy })
@@ -147,7 +151,7 @@ export function always(check: (moment: Moment) => boolean | undefined, least = 2
     }
   })
   for (let round = 0; round === 0 || (looked < least && round < MOST_ROUNDS); round++)
-    fc.assert(history, { numRuns: runs(50) })
+    await fc.assert(history, { numRuns: runs(50) })
   expect(looked, 'moments that had something to look at').toBeGreaterThanOrEqual(least)
 }
 

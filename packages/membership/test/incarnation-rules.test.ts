@@ -2,7 +2,7 @@
 // incarnations.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { judge, type Verdict } from '../src/status/status-changes.ts'
 import type { MemberStatus } from '../src/types/members.ts'
@@ -104,12 +104,12 @@ describe('messages about another member', () => {
     expect(bench.status('n2')).toBe('alive')
   })
 
-  it('keep it alive if and only if an alive message has a higher incarnation than all other message types, in any order', () => {
+  it('keep it alive if and only if an alive message has a higher incarnation than all other message types, in any order', async () => {
     const claim = fc.record({
       claim: fc.constantFrom<Claim>('alive', 'suspect', 'dead', 'left'),
       incarnation: fc.integer({ min: 1, max: 5 }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(claim, { maxLength: 12 }), (claims) => {
         const bench = new Bench()
         bench.known(2, 'alive', 1)

@@ -1,7 +1,7 @@
 // Each request of the application settles exactly once. One state machine receives commands while other members join
 // and leave.
 import { OptionProblems } from '@hearsay/runtime/internal'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import type { Effect, Outcome } from '../src/types/inputs-effects.ts'
@@ -155,7 +155,7 @@ describe('a leave or metadata update settles exactly once', () => {
     expect(bench.machine.self.status).toBe('left')
   })
 
-  it('under any sequence of other commands and events', () => {
+  it('under any sequence of other commands and events', async () => {
     const step = fc.record({
       does: fc.constantFrom(
         'leave',
@@ -172,7 +172,7 @@ describe('a leave or metadata update settles exactly once', () => {
       ),
       ms: fc.constantFrom(0, 50, 500, 5000),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 25, size: 'max' }), (steps) => {
         const bench = two()
         const counts = new Map<number, number>()

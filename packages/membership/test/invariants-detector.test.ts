@@ -1,6 +1,6 @@
 // Invariants of the failure detector, relays and the health score. Random members acknowledge probes at random times.
 import type { PacketMessage, Ping } from '@hearsay/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/types/inputs-effects.ts'
 import { lan } from '../src/types/tuning.ts'
@@ -39,9 +39,9 @@ const whole = ({ machine }: Bench) => ({
 })
 
 describe('the failure detector', () => {
-  it('has at most one probe in flight, and so causes at most one suspicion per interval', () => {
+  it('has at most one probe in flight, and so causes at most one suspicion per interval', async () => {
     let overlapped = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(fc.constant(-1), fc.nat(4000)), { minLength: 5, maxLength: 20 }), (delays) => {
         // Disable `hearings`, whose extra pings are not probes.
         const bench = known(5, { policy: { hearings: false } })
@@ -74,9 +74,9 @@ describe('the failure detector', () => {
     expect(overlapped).toBeGreaterThan(0)
   })
 
-  it('counts a nack once for each relay that was asked', () => {
+  it('counts a nack once for each relay that was asked', async () => {
     const froms = [3, 4, 5, 6, 77].map(endpoint)
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.nat(froms.length - 1), { maxLength: 8 }),
         fc.integer({ min: 1, max: 5 }),
@@ -100,7 +100,7 @@ describe('the failure detector', () => {
     )
   })
 
-  it('changes neither records nor health when it relays a ping', () => {
+  it('changes neither records nor health when it relays a ping', async () => {
     const event = fc.record({
       does: fc.constantFrom('ask', 'ask', 'ack', 'nack', 'wait'),
       host: fc.integer({ min: 2, max: 6 }),
@@ -108,7 +108,7 @@ describe('the failure detector', () => {
       ms: fc.constantFrom(1, 100, 600),
     })
     let relayed = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(event, { maxLength: 30, size: 'max' }), (all) => {
         const bench = known(3, { tuning: { ...tuning, probe: { ...tuning.probe, intervalMs: 0 } } })
         const before = { members: bench.machine.members(), score: bench.machine.healthScore }
@@ -140,8 +140,8 @@ describe('the failure detector', () => {
     expect(relayed).toBeGreaterThan(50)
   })
 
-  it('ignores acks and nacks with unknown or old sequence numbers', () => {
-    fc.assert(
+  it('ignores acks and nacks with unknown or old sequence numbers', async () => {
+    await fc.assert(
       fc.property(
         fc.nat(2 ** 32 - 1),
         fc.boolean(),
@@ -167,9 +167,9 @@ describe('the failure detector', () => {
     )
   })
 
-  it('reports a non-negative round-trip time, and only for direct acks within the probe timeout', () => {
+  it('reports a non-negative round-trip time, and only for direct acks within the probe timeout', async () => {
     let told = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(1300), fc.boolean(), fc.boolean(), (after, onStream, late) => {
         const bench = known(4, { hooks: { tellsPings: true } })
         const { seqNo } = firstPing(bench)

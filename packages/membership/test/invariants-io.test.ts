@@ -2,7 +2,7 @@
 // bounds. Method: random histories of one instance, compared with a simple model.
 import { type Deferred, deferred } from '@hearsay/runtime/internal'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { MAX_UNREAD_CONNECTION_BYTES, type MemberConnection } from '../src/io/connections.ts'
 import { IncarnationKeeper, SAVE_INTERVAL_MS } from '../src/io/incarnation.ts'
@@ -40,8 +40,8 @@ class ManualTimers {
   }
 }
 
-it('PeerTally keeps the peers that were counted most recently', () => {
-  fc.assert(
+it('PeerTally keeps the peers that were counted most recently', async () => {
+  await fc.assert(
     fc.property(namesAround(MAX_COUNTED_PEERS), (names) => {
       const tally = new PeerTally()
       for (const name of names) tally.add(name, 'drop')
@@ -53,7 +53,7 @@ it('PeerTally keeps the peers that were counted most recently', () => {
 
 it('MergeDecisions has one timer for each open request, and answers it once unless it stops first', async () => {
   await fc.assert(
-    fc.asyncProperty(history('ask', 'ask', 'decide', 'time out', 'stop'), async (steps) => {
+    fc.property(history('ask', 'ask', 'decide', 'time out', 'stop'), async (steps) => {
       const system = new ManualTimers()
       const open = new Set<number>()
       const verdicts: Deferred[] = []
@@ -90,7 +90,7 @@ it('MergeDecisions has one timer for each open request, and answers it once unle
 
 it('IncarnationKeeper has at most one save in flight, and repeats one that failed', async () => {
   await fc.assert(
-    fc.asyncProperty(history('raise', 'tick', 'tick', 'succeed', 'fail'), async (steps) => {
+    fc.property(history('raise', 'tick', 'tick', 'succeed', 'fail'), async (steps) => {
       const timers = new ManualTimers()
       const arm = vi.fn(timers.arm)
       const saves: (Deferred & { incarnation: number })[] = []
@@ -120,7 +120,7 @@ it('IncarnationKeeper has at most one save in flight, and repeats one that faile
 
 it('SharedLookups has one lookup in flight for a name, and starts none after cancel', async () => {
   await fc.assert(
-    fc.asyncProperty(history('ask', 'ask', 'ask', 'answer', 'fail', 'cancel'), async (steps) => {
+    fc.property(history('ask', 'ask', 'ask', 'answer', 'fail', 'cancel'), async (steps) => {
       const inFlight = new Map<string, Deferred>()
       const addresses = vi.fn((host: string) =>
         inFlight
@@ -154,7 +154,7 @@ it('SharedLookups has one lookup in flight for a name, and starts none after can
 it('a join contacts each address once, at most JOIN_CONCURRENCY at a time', async () => {
   const delays = fc.array(fc.nat(2), { maxLength: MAX_JOIN_BATCH + 20, size: 'max' })
   await fc.assert(
-    fc.asyncProperty(delays, async (turns) => {
+    fc.property(delays, async (turns) => {
       const seeds = turns.map((_, index) => `10.0.0.1:${1000 + index}`)
       const contacted: string[] = []
       let [running, most] = [0, 0]
@@ -175,23 +175,20 @@ it('a join contacts each address once, at most JOIN_CONCURRENCY at a time', asyn
 it('a connection that is not read is closed exactly when it holds too many bytes', async () => {
   const quarter = MAX_UNREAD_CONNECTION_BYTES / 4
   await fc.assert(
-    fc.asyncProperty(
-      fc.array(fc.constantFrom(1, quarter, 2 * quarter), { minLength: 4, maxLength: 6 }),
-      async (sizes) => {
-        const world = new World()
-        const [a, b] = await world.cluster(['a', 'b'], world.network({ delayMs: () => 1 }))
-        b!.acceptMembers({ answer: (_, hello) => hello, opened: () => {} })
-        const { stream } = (await world.finish(a!.dialMember('b', Uint8Array.of(1)))) as MemberConnection
-        let total = 0
-        for (const size of sizes) {
-          stream.write(new Uint8Array(size))
-          total += size
-          await world.pass(5)
-          expect(b!.metrics().drops['connection-not-read'] ?? 0).toBe(Number(total > MAX_UNREAD_CONNECTION_BYTES))
-        }
-        await world.finish(Promise.all([a!.close(), b!.close()]))
-      },
-    ),
+    fc.property(fc.array(fc.constantFrom(1, quarter, 2 * quarter), { minLength: 4, maxLength: 6 }), async (sizes) => {
+      const world = new World()
+      const [a, b] = await world.cluster(['a', 'b'], world.network({ delayMs: () => 1 }))
+      b!.acceptMembers({ answer: (_, hello) => hello, opened: () => {} })
+      const { stream } = (await world.finish(a!.dialMember('b', Uint8Array.of(1)))) as MemberConnection
+      let total = 0
+      for (const size of sizes) {
+        stream.write(new Uint8Array(size))
+        total += size
+        await world.pass(5)
+        expect(b!.metrics().drops['connection-not-read'] ?? 0).toBe(Number(total > MAX_UNREAD_CONNECTION_BYTES))
+      }
+      await world.finish(Promise.all([a!.close(), b!.close()]))
+    }),
     { numRuns: runs(4) },
   )
 })

@@ -4,7 +4,7 @@
 import { runs } from '@hearsay/vitest-config/runs'
 import { Part } from '@hearsay/wire'
 import { MAX_COMPOUND_PARTS, MAX_PART_BYTES } from '@hearsay/wire/internal'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { BroadcastQueue, type TransmitLimits } from '../src/dissemination/broadcast-queue.ts'
 import type { BroadcastClass, BroadcastEnd } from '../src/types/broadcast.ts'
@@ -98,8 +98,8 @@ const queued = (queue: BroadcastQueue): number =>
   Object.values(queue.depths()).reduce((all, { items }) => all + items, 0)
 
 describe('the broadcast queue', () => {
-  it('has at most one control item for each name', () => {
-    fc.assert(
+  it('has at most one control item for each name', async () => {
+    await fc.assert(
       fc.property(operations, (all) => {
         const { queue, accounts } = play(all)
         const waiting = accounts.filter(({ ends, part }) => ends.length === 0 && part.message.type === 'suspect')
@@ -110,9 +110,9 @@ describe('the broadcast queue', () => {
     )
   })
 
-  it('finishes every item exactly once, with one reason', () => {
+  it('finishes every item exactly once, with one reason', async () => {
     const causes = new Set<BroadcastEnd>()
-    fc.assert(
+    await fc.assert(
       fc.property(operations, (all) => {
         const { queue, accounts } = play(all)
         queue.stop()
@@ -127,9 +127,9 @@ describe('the broadcast queue', () => {
     expect(causes).toEqual(new Set(['transmitted', 'superseded', 'pruned', 'stopped']))
   })
 
-  it('sends no item more often than its transmit limit, or once if the limit is lower', () => {
+  it('sends no item more often than its transmit limit, or once if the limit is lower', async () => {
     let last = 0
-    fc.assert(
+    await fc.assert(
       fc.property(operations, (all) => {
         play(all, ({ sent, ends }, limit) => {
           expect(sent).toBeLessThanOrEqual(Math.max(1, limit))
@@ -141,8 +141,8 @@ describe('the broadcast queue', () => {
     expect(last).toBeGreaterThan(50)
   })
 
-  it('keeps every item that has not finished', () => {
-    fc.assert(
+  it('keeps every item that has not finished', async () => {
+    await fc.assert(
       fc.property(operations, (all) => {
         const { queue, accounts } = play(all)
         const waiting = accounts.filter(({ ends }) => ends.length === 0)
@@ -155,8 +155,8 @@ describe('the broadcast queue', () => {
     )
   })
 
-  it('never puts an item in a packet twice or exceeds the packet budget', () => {
-    fc.assert(
+  it('never puts an item in a packet twice or exceeds the packet budget', async () => {
+    await fc.assert(
       fc.property(operations, (all) => {
         play(all, undefined, (parts, budget) => {
           expect(new Set(parts.map(key)).size).toBe(parts.length)
@@ -197,9 +197,9 @@ describe('packets', () => {
     return bench.take()
   }
 
-  it('never exceed the budget, including all framing overhead', () => {
+  it('never exceed the budget, including all framing overhead', async () => {
     let full = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 60 }), fc.nat(512), fc.array(fc.nat(3000), { maxLength: 10 }), (...all) => {
         for (const { parts, checksum } of packets(chatter(...all))) {
           const inside = parts.reduce((sum, part) => sum + part.sizeBytes + OVERHEAD, parts.length > 1 ? 2 : -OVERHEAD)

@@ -4,7 +4,7 @@
 import { runs } from '@hearsay/vitest-config/runs'
 import type { PacketMessage } from '@hearsay/wire'
 import { defaultVersions } from '@hearsay/wire/internal'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Effect, Input } from '../src/types/inputs-effects.ts'
 import { aliveOf, Bench, events, reasons, settled, stateOf } from './harness.ts'
@@ -30,8 +30,8 @@ const saysMoreThanOnce = (input: Input, name: string): boolean =>
   [...input.message.nodes].filter((node) => node.name === name).length > 1
 
 describe('after every input', () => {
-  it('the incarnation of the local member has not decreased, and is never above 2^32 − 2', () => {
-    always(({ before, after }) => {
+  it('the incarnation of the local member has not decreased, and is never above 2^32 − 2', async () => {
+    await always(({ before, after }) => {
       const [was, is] = [before.members.get('me')!.incarnation, after.members.get('me')!.incarnation]
       expect(is).toBeGreaterThanOrEqual(was)
       expect(is).toBeLessThanOrEqual(2 ** 32 - 2)
@@ -39,8 +39,8 @@ describe('after every input', () => {
     })
   })
 
-  it('the highest known incarnation of a record has not decreased, except when its address changed', () => {
-    always((moment) => {
+  it('the highest known incarnation of a record has not decreased, except when its address changed', async () => {
+    await always((moment) => {
       const stayed = pairs(moment).filter((pair) => !moved(pair))
       for (const [{ name }] of stayed)
         expect(moment.after.evidence.get(name)).toBeGreaterThanOrEqual(moment.before.evidence.get(name)!)
@@ -48,9 +48,9 @@ describe('after every input', () => {
     })
   })
 
-  it('no record has an incarnation above the highest known one', () => {
+  it('no record has an incarnation above the highest known one', async () => {
     for (const evidenceMemory of [true, false])
-      always(
+      await always(
         ({ after }) => {
           for (const [name, { incarnation }] of after.members)
             expect(incarnation).toBeLessThanOrEqual(after.evidence.get(name)!)
@@ -61,8 +61,8 @@ describe('after every input', () => {
       )
   })
 
-  it('a message older than the record has changed nothing', () => {
-    always((moment) => {
+  it('a message older than the record has changed nothing', async () => {
+    await always((moment) => {
       if (moment.input.kind !== 'packet') return false
       const message = moment.input.messages[0]!
       if (!('node' in message && 'incarnation' in message)) return false
@@ -76,8 +76,8 @@ describe('after every input', () => {
     })
   })
 
-  it('no member has rejoined at the same address without an incarnation above all earlier ones', () => {
-    always((moment) => {
+  it('no member has rejoined at the same address without an incarnation above all earlier ones', async () => {
+    await always((moment) => {
       const revived = pairs(moment).filter(
         (pair) => !moved(pair) && pair[0].status !== 'alive' && pair[1].status === 'alive',
       )
@@ -86,9 +86,9 @@ describe('after every input', () => {
     }, 10)
   })
 
-  it("the local member's status is alive, or left once it has called leave", () => {
+  it("the local member's status is alive, or left once it has called leave", async () => {
     let left = false
-    always(({ input, before, after, effects }) => {
+    await always(({ input, before, after, effects }) => {
       left = before.members.get('me')!.status === 'left'
       if (input.kind === 'leave') left = true
       if (input.kind === 'rejoin' && settled(effects).some(({ type }) => type === 'rejoin')) left = false
@@ -97,8 +97,8 @@ describe('after every input', () => {
     })
   })
 
-  it('a local member that has left stays left, and has no alive message queued', () => {
-    always(({ bench, input, before }) => {
+  it('a local member that has left stays left, and has no alive message queued', async () => {
+    await always(({ bench, input, before }) => {
       if (before.members.get('me')!.status !== 'left' || input.kind !== 'packet') return false
       expect(bench.machine.self.status).toBe('left')
       const mine = bench.piggyback().filter((message) => 'node' in message && message.node === 'me')
@@ -107,8 +107,8 @@ describe('after every input', () => {
     }, 10)
   })
 
-  it('a member has changed address only if it was dead or left', () => {
-    always((moment) => {
+  it('a member has changed address only if it was dead or left', async () => {
+    await always((moment) => {
       const all = pairs(moment).filter(moved)
       for (const [was, is] of all) {
         expect(['dead', 'left']).toContain(was.status)
@@ -120,8 +120,8 @@ describe('after every input', () => {
     }, 10)
   })
 
-  it('a refused claim has changed no record, and has caused no event', () => {
-    always(({ input, effects, before, after }) => {
+  it('a refused claim has changed no record, and has caused no event', async () => {
+    await always(({ input, effects, before, after }) => {
       if (input.kind !== 'packet' || !reasons(effects).includes('address-conflict')) return false
       expect(after.members).toEqual(before.members)
       expect(events(effects)).toEqual([])
@@ -129,16 +129,16 @@ describe('after every input', () => {
     })
   })
 
-  it('no other member has incarnation 0', () => {
-    always(({ after, effects }) => {
+  it('no other member has incarnation 0', async () => {
+    await always(({ after, effects }) => {
       for (const { isSelf, incarnation } of after.members.values())
         if (!isSelf && incarnation === 0) expect.fail('a record with incarnation 0')
       return reasons(effects).includes('incarnation-zero')
     }, 10)
   })
 
-  it('the record count and live member count match the table', () => {
-    always(({ bench, after, before }) => {
+  it('the record count and live member count match the table', async () => {
+    await always(({ bench, after, before }) => {
       const { machine } = bench
       const all = [...after.members.values()]
       expect(machine.recordCount).toBe(all.length)
@@ -147,8 +147,8 @@ describe('after every input', () => {
     })
   })
 
-  it('merging the same state again only confirms suspicions, without events', () => {
-    fc.assert(
+  it('merging the same state again only confirms suspicions, without events', async () => {
+    await fc.assert(
       fc.property(
         fc.array(claim, { maxLength: 6, size: 'max' }),
         fc.array(claim, { maxLength: 6, size: 'max' }),
@@ -172,7 +172,7 @@ describe('after every input', () => {
     )
   })
 
-  it('malformed or too large messages have changed nothing, and nothing throws', () => {
+  it('malformed or too large messages have changed nothing, and nothing throws', async () => {
     const good = aliveOf(2, 7)
     const bad: readonly PacketMessage[] = [
       { ...good, versions: null },
@@ -216,7 +216,7 @@ describe('after every input', () => {
       { type: 'ping', seqNo: 1, node: 'me', sourceAddress: new Uint8Array(7), sourcePort: 1, sourceNode: '' },
       { type: 'ping', seqNo: 1, node: 'somebody else', sourceAddress: null, sourcePort: 0, sourceNode: '' },
     ]
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.nat(bad.length - 1), { minLength: 1 }),
         fc.constantFrom('alive', 'suspect', 'dead', 'left'),
@@ -246,15 +246,15 @@ describe('after every input', () => {
     )
   })
 
-  it('every suspect has a suspicion timeout, and no other member does', () => {
-    always(({ bench, after, input }) => {
+  it('every suspect has a suspicion timeout, and no other member does', async () => {
+    await always(({ bench, after, input }) => {
       const suspects = [...after.members.values()].filter(({ status }) => status === 'suspect')
       const next = bench.machine.nextDeadline()
       if (suspects.length === 0) expect(next?.reason).not.toBe('suspicion')
       return input.kind === 'packet' && suspects.length > 0
     })
     // The timeout must also fire: without further input, every suspect is dead after the maximum timeout.
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(claim, { maxLength: 12 }), (claims) => {
         const bench = new Bench({
           tuning: {
@@ -271,8 +271,8 @@ describe('after every input', () => {
     )
   })
 
-  it('the health score is from 0 to 7, and a refutation raises it by exactly 1', () => {
-    always(({ bench, before, after, input }) => {
+  it('the health score is from 0 to 7, and a refutation raises it by exactly 1', async () => {
+    await always(({ bench, before, after, input }) => {
       expect(after.score).toBeGreaterThanOrEqual(0)
       expect(after.score).toBeLessThanOrEqual(7)
       const [was, is] = [before.members.get('me')!, after.members.get('me')!]
@@ -283,8 +283,8 @@ describe('after every input', () => {
     }, 10)
   })
 
-  it('each accepted message or refutation is queued once for its member', () => {
-    always(({ bench, input, before, after }) => {
+  it('each accepted message or refutation is queued once for its member', async () => {
+    await always(({ bench, input, before, after }) => {
       if (input.kind !== 'packet') return false
       const message = input.messages[0]!
       if (!('node' in message && 'incarnation' in message)) return false
@@ -298,8 +298,8 @@ describe('after every input', () => {
     })
   })
 
-  it('there are no effects and no deadlines after a stop', () => {
-    fc.assert(
+  it('there are no effects and no deadlines after a stop', async () => {
+    await fc.assert(
       fc.property(
         fc.array(step, { maxLength: 20, size: 'max' }),
         fc.array(step, { maxLength: 10, size: 'max' }),

@@ -1,7 +1,7 @@
 // Metadata is stored unchanged, however often it grows and shrinks. The column is compared with a map of arrays.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { MetaColumn } from '../src/table/meta-column.ts'
 
@@ -9,8 +9,8 @@ const bytes = (length: number, fill: number): Uint8Array => new Uint8Array(lengt
 const CAPACITY = 20
 
 describe('MetaColumn', () => {
-  it('matches a map under random changes', () => {
-    fc.assert(
+  it('matches a map under random changes', async () => {
+    await fc.assert(
       fc.property(
         fc.array(
           fc.record({

@@ -2,7 +2,7 @@
 // on the index and on a map, with random keys, with degenerate keys, and with names crafted to collide.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { NAME_KEYS, NameIndex } from '../src/table/name-index.ts'
 import { seeded } from './harness.ts'
@@ -49,8 +49,8 @@ describe('NameIndex', () => {
   it.each([
     ['random keys', keysOf(1)],
     ['all names in one chain', noKeys],
-  ])('matches a map under random operations: %s', (_, keys) => {
-    fc.assert(
+  ])('matches a map under random operations: %s', async (_, keys) => {
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 200, size: 'max' }), (operations) => {
         const index = new NameIndex(keys)
         const model = new Map<string, number>()

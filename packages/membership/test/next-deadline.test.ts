@@ -1,13 +1,13 @@
 // The next deadline of a machine is the earliest one. When several are equal, the first in `deadlineOrder` comes first.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { type DeadlineKind, type DeadlineReason, Deadlines, deadlineOrder } from '../src/table/deadlines.ts'
 
 const reasons = Object.keys(deadlineOrder) as DeadlineReason[]
 
-it('the next deadline is always the earliest one after any sequence of changes', () => {
+it('the next deadline is always the earliest one after any sequence of changes', async () => {
   const at = fc.oneof(fc.nat(5), fc.constant(Number.POSITIVE_INFINITY))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.constantFrom(...reasons), at), { maxLength: 60 }), (changes) => {
       const deadlines = new Deadlines()
       const times = new Map<DeadlineReason, number>()

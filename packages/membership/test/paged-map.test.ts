@@ -1,5 +1,5 @@
 // A `PagedMap` behaves like a `Map` under random operations.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { PagedMap } from '../src/table/paged-map.ts'
 
@@ -10,8 +10,8 @@ const step = fc.record({
 })
 
 describe('PagedMap', () => {
-  it('matches a Map under random operations', () => {
-    fc.assert(
+  it('matches a Map under random operations', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 100, size: 'max' }), (steps) => {
         const map = new PagedMap<{ readonly at: number }>()
         const plain = new Map<number, { readonly at: number }>()

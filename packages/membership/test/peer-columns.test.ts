@@ -2,7 +2,7 @@
 
 import { runs } from '@hearsay/vitest-config/runs'
 import { formatAddress, type Versions } from '@hearsay/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { hashEndpoint } from '../src/table/endpoint-index.ts'
 import { PeerColumns } from '../src/table/member-table.ts'
@@ -175,8 +175,8 @@ function compareAll(table: PeerColumns, model: Map<string, Model>): void {
 }
 
 describe('the member table', () => {
-  it('matches a map of objects under random operations', () => {
-    fc.assert(
+  it('matches a map of objects under random operations', async () => {
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 60, size: 'max' }), (operations) => {
         const table = new PeerColumns(self)
         const model = new Map<string, Model>([['me', { ...self, index: table.selfIndex, rttMs: undefined }]])

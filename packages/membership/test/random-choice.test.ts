@@ -1,5 +1,5 @@
 // Random choices are uniform. Frequencies are counted over many samples, with a tolerance of six standard deviations.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { RandomOrder } from '../src/detection/probe-schedule.ts'
 import { pickPeers } from '../src/dissemination/peer-selection.ts'
@@ -14,8 +14,8 @@ const tableOf = (size: number, isHole: (index: number) => boolean = () => false)
   ({ capacity: size, has: (index: number) => !isHole(index) }) as PeerTable
 
 describe('a random choice of members', () => {
-  it('returns the requested number of distinct eligible members, or all of them if there are fewer', () => {
-    fc.assert(
+  it('returns the requested number of distinct eligible members, or all of them if there are fewer', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.constantFrom('eligible', 'other', 'hole'), { maxLength: 60 }),
         fc.integer({ min: 0, max: 8 }),

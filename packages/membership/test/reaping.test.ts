@@ -1,6 +1,6 @@
 // Only the records of dead and left members are reaped, and neither early nor late. One state machine runs on virtual
 // time.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Context } from '../src/status/context.ts'
 import { Reaper } from '../src/status/reaping.ts'
@@ -100,7 +100,7 @@ describe('the record of a dead or left member', () => {
 })
 
 describe('a record is removed only when its member was dead or left for longer than gossip.toTheDeadMs', () => {
-  it("for any sequence of inputs, and never the local member's record", () => {
+  it("for any sequence of inputs, and never the local member's record", async () => {
     const step = fc.record({
       kind: fc.constantFrom(
         'alive',
@@ -119,7 +119,7 @@ describe('a record is removed only when its member was dead or left for longer t
       waitMs: fc.constantFrom(0, 1, 999, toTheDeadMs, toTheDeadMs + 1),
     })
     let reaps = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const bench = new Bench({ tuning, isAuthenticated: () => true })
         let incarnation = 2

@@ -7,7 +7,7 @@
 import { runs } from '@hearsay/vitest-config/runs'
 import { encodeStreamMessage, type NodeState, type PushPull, StreamReader } from '@hearsay/wire'
 import { defaultVersions } from '@hearsay/wire/internal'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/types/inputs-effects.ts'
 import type { MemberStatus } from '../src/types/members.ts'
@@ -74,9 +74,9 @@ const options: fc.Arbitrary<BenchOptions> = fc.constantFrom(
 )
 
 describe('a state that was received as bytes', () => {
-  it('has the same effect as the equivalent decoded records', () => {
+  it('has the same effect as the equivalent decoded records', async () => {
     const seen = new Set<string>()
-    fc.assert(
+    await fc.assert(
       fc.property(history, states, options, fc.boolean(), fc.boolean(), (known, nodes, given, isJoin, isRequest) => {
         const message = stateOf(nodes, isJoin, Uint8Array.of(1))
         const [plainly, byBytes] = [message, received(message)].map((state) => {

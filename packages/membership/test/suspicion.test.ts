@@ -1,6 +1,6 @@
 // The timeouts of suspicions and the local health score, compared with the values in memberlist's tests and in the
 // Lifeguard paper.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { LocalHealth } from '../src/status/local-health.ts'
 import { Suspicions, suspicionTimeoutMs, suspicionTimes, suspicionTimetable } from '../src/status/suspicion.ts'
@@ -60,9 +60,9 @@ describe('the timeouts of a suspicion', () => {
 })
 
 describe('the memoized suspicion timeouts', () => {
-  it('match the requested cluster size, regardless of earlier calls', () => {
+  it('match the requested cluster size, regardless of earlier calls', async () => {
     const timetable = suspicionTimetable(lan, noResearch)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(6), fc.boolean(), (n, isDecisive) => {
         expect(timetable(n, isDecisive)).toEqual(suspicionTimes(lan, n, noResearch, isDecisive))
       }),
@@ -86,8 +86,8 @@ describe('a suspicion', () => {
     expect(episode.confirmedBy).toEqual(['b', 'c'])
   })
 
-  it('expires between the minimum and maximum timeouts, and confirmations never delay it', () => {
-    fc.assert(
+  it('expires between the minimum and maximum timeouts, and confirmations never delay it', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 0, max: 4 }),
         fc.array(fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f')),

@@ -1,7 +1,7 @@
 // A `TransmitTier` behaves like a sorted array under random operations in any order.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { TransmitTier } from '../src/dissemination/broadcast-order.ts'
 
@@ -27,9 +27,9 @@ const step = fc.oneof(
 )
 
 describe('TransmitTier', () => {
-  it('matches a sorted array under random operations', () => {
+  it('matches a sorted array under random operations', async () => {
     let longest = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 20, maxLength: 200, size: 'max' }), (steps) => {
         const tier = new TransmitTier<Item>()
         let plain: Item[] = []

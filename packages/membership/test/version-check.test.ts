@@ -1,6 +1,6 @@
 // The version check runs in linear time and gives the same result as comparing every pair of members.
 import type { NodeState, Versions } from '@hearsay/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { disagreement as disagreementOf, strictDisagreement } from '../src/sync/version-check.ts'
 import { type MemberStatus, StateNumber } from '../src/types/members.ts'
@@ -64,9 +64,9 @@ const anyVersions = fc.option(
 const statuses = ['alive', 'suspect', 'dead', 'left'] as const
 
 describe('the version check', () => {
-  it('finds the same incompatible members as a pairwise comparison', () => {
+  it('finds the same incompatible members as a pairwise comparison', async () => {
     let [agreed, partly] = [0, 0]
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(anyVersions, fc.integer({ min: 0, max: 5 })), { maxLength: 8 }),
         fc.array(fc.tuple(anyVersions, fc.constantFrom(...statuses)), { maxLength: 5 }),

@@ -3,7 +3,7 @@
 
 import { runs } from '@hearsay/vitest-config/runs'
 import type { Versions } from '@hearsay/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { MAX_VERSION_KINDS, VersionPool } from '../src/table/version-pool.ts'
 import { range, versionsOf } from './harness.ts'
@@ -13,9 +13,9 @@ const kindOf = (kind: number): Versions =>
   versionsOf({ protocolCurrent: kind & 255, delegateCurrent: (kind >> 8) & 255, delegateMax: kind >> 16 })
 
 describe('VersionPool', () => {
-  it('returns what was added, after any changes', () => {
+  it('returns what was added, after any changes', async () => {
     const change = fc.record({ record: fc.nat(RECORDS - 1), kind: fc.option(fc.nat(8)) })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 100, size: 'max' }), (changes) => {
         const pool = new VersionPool()
         const numbers = Array<number>(RECORDS).fill(0)

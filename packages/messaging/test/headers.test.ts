@@ -2,7 +2,7 @@
 // exceed a limit.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   decodeHeaders,
@@ -30,8 +30,8 @@ describe('the header codec', () => {
     expect([...encodeHeaders({ a: 'é', Bc: '' })]).toEqual([2, 1, 0x61, 0, 2, 0xc3, 0xa9, 2, 0x42, 0x63, 0, 0])
   })
 
-  it('round-trips headers at any offset, and returns the end offset', () => {
-    fc.assert(
+  it('round-trips headers at any offset, and returns the end offset', async () => {
+    await fc.assert(
       fc.property(anyHeaders, fc.uint8Array(), fc.uint8Array(), (headers, before, after) => {
         const bytes = encodeHeaders(headers)
         const decoded = decodeHeaders(Buffer.concat([before, bytes, after]), before.length)!
@@ -90,8 +90,8 @@ describe('the header codec', () => {
       expect(decodeHeaders(bytes.subarray(0, length))).toBeUndefined()
   })
 
-  it('decodes corrupted bytes to valid headers or to undefined', () => {
-    fc.assert(
+  it('decodes corrupted bytes to valid headers or to undefined', async () => {
+    await fc.assert(
       fc.property(anyHeaders, fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 3 }), (headers, changes) => {
         const bytes = encodeHeaders(headers)
         for (const [at, byte] of changes) bytes[at % bytes.length] = byte

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { counter, KvStore, register, type UnixMs, type ValueType } from '@hearsay/kv'
 import { decodeSnapshot, encodePair, encodeSnapshot } from '@hearsay/kv/internal'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { DataDir } from '../src/index.ts'
 import { openStoreFile } from './manual-saves.ts'
@@ -284,7 +284,7 @@ describe('changes that were saved before a crash', () => {
   it('equal a full snapshot after each of many random saves', async () => {
     const step = fc.array(fc.tuple(fc.nat(11), fc.option(fc.nat(3000))), { maxLength: 5 })
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 30, size: 'max' }), async (saves) => {
+      fc.property(fc.array(step, { maxLength: 30, size: 'max' }), async (saves) => {
         const member = await enlarge(await open())
         for (const edits of saves) {
           member.pass(100_000)

@@ -6,7 +6,7 @@ import {
   FieldDescriptorProto_Label as Label,
   FieldDescriptorProto_Type as Type,
 } from '@bufbuild/protobuf/wkt'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { encodeRingMessage } from '../src/instances/encode.ts'
 import type { InstanceDesc } from '../src/instances/instance-desc.ts'
@@ -76,8 +76,8 @@ const theirs = (entry: InstanceDesc) => ({
 })
 
 describe('ring codec compatibility with protobuf-es', () => {
-  it('protobuf-es decodes the rings that hearsay encodes', () => {
-    fc.assert(
+  it('protobuf-es decodes the rings that hearsay encodes', async () => {
+    await fc.assert(
       fc.property(anyRing, (any) => {
         const read = fromBinary(desc, encodeRingMessage(any)) as unknown as { ingesters: Record<string, object> }
         expect(Object.keys(read.ingesters).sort()).toEqual(any.names().sort())
@@ -86,8 +86,8 @@ describe('ring codec compatibility with protobuf-es', () => {
     )
   })
 
-  it('hearsay decodes the rings that protobuf-es encodes, including unknown fields', () => {
-    fc.assert(
+  it('hearsay decodes the rings that protobuf-es encodes, including unknown fields', async () => {
+    await fc.assert(
       fc.property(anyRing, (any) => {
         const written = toBinary(desc, fromBinary(desc, encodeRingMessage(any)))
         expect(plain(decodeRingMessage(written))).toEqual(plain(any))

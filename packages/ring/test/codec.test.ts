@@ -1,7 +1,7 @@
 // Checks that the ring codec is byte-compatible with Go, using recorded rings, random rings and corrupt input.
 import { compressSnappy, DecodeError, FieldWriter, uncompressSnappy } from '@hearsay/encoding'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeRing, decodeRingInSteps, InstanceReader, MAX_RING_INSTANCES } from '../src/instances/decode.ts'
 import { encodeInstance, encodeRing, encodeRingMessage } from '../src/instances/encode.ts'
@@ -181,16 +181,16 @@ describe('ring codec edge cases', () => {
 })
 
 describe('the ring codec', () => {
-  it('round-trips any ring without loss', () => {
-    fc.assert(
+  it('round-trips any ring without loss', async () => {
+    await fc.assert(
       fc.property(anyRing, (any) => {
         expect(plain(decodeRing(encodeRing(any)))).toEqual(plain(any))
       }),
     )
   })
 
-  it('gives the same bytes for equal rings', () => {
-    fc.assert(
+  it('gives the same bytes for equal rings', async () => {
+    await fc.assert(
       fc.property(anyRing, (any) => {
         const reversed = RingDesc.of([...any].reverse().map(([name, entry]) => [name, entry.with({})]))
         expect(encodeRing(reversed)).toEqual(encodeRing(any))
@@ -198,8 +198,8 @@ describe('the ring codec', () => {
     )
   })
 
-  it('keeps received bytes if they are canonical', () => {
-    fc.assert(
+  it('keeps received bytes if they are canonical', async () => {
+    await fc.assert(
       fc.property(anyRing, (any) => {
         for (const [, entry] of any) {
           const canonical = encodeInstance(entry)
@@ -270,8 +270,8 @@ describe('decoding a ring with a known earlier version', () => {
     }
   }
 
-  it('gives the same result as without the earlier version, even for corrupt bytes', () => {
-    fc.assert(
+  it('gives the same result as without the earlier version, even for corrupt bytes', async () => {
+    await fc.assert(
       fc.property(anyRing, anyRing, fc.nat(), fc.nat({ max: 255 }), (before, now, place, byte) => {
         const message = encodeRingMessage(now)
         if (message.length > 0) message[place % message.length] = byte
@@ -286,10 +286,10 @@ describe('decoding a ring with a known earlier version', () => {
     )
   })
 
-  it('uses the heartbeat fast path only if the whole message is a heartbeat', () => {
+  it('uses the heartbeat fast path only if the whole message is a heartbeat', async () => {
     const later = fc.integer({ min: 0, max: 100 })
     const damage = fc.option(fc.tuple(fc.nat(), fc.nat({ max: 255 })), { nil: undefined })
-    fc.assert(
+    await fc.assert(
       fc.property(
         anyRing,
         fc.nat(),
@@ -412,8 +412,8 @@ describe('decoding corrupt input', () => {
         }
   })
 
-  it('returns a ring or throws DecodeError for random bytes', () => {
-    fc.assert(
+  it('returns a ring or throws DecodeError for random bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (garbage) => {
         onlyDecodeErrors(garbage)
       }),

@@ -1,5 +1,5 @@
 // Tests the resolution of tokens that several instances claim.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { InstanceDesc, InstanceState } from '../src/instances/instance-desc.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
@@ -45,8 +45,8 @@ describe('a token conflict between instances', () => {
     expect(new RingView(ring({ a }), NOW).instance('a')!.tokens).toBe(a.tokens)
   })
 
-  it('has the same winner as a naive pairwise comparison, for random rings', () => {
-    fc.assert(
+  it('has the same winner as a naive pairwise comparison, for random rings', async () => {
+    await fc.assert(
       fc.property(anyRing, (any) => {
         const live = [...any].filter(([, entry]) => !entry.isTombstone)
         const claims = live.flatMap(([name, entry]) => Array.from(entry.tokens, (token) => ({ token, name, entry })))
@@ -70,8 +70,8 @@ describe('a token conflict between instances', () => {
     )
   })
 
-  it('makes the lifecycler of each losing instance drop the token from its entry', () => {
-    fc.assert(
+  it('makes the lifecycler of each losing instance drop the token from its entry', async () => {
+    await fc.assert(
       fc.property(anyRing, anyRing, (one, other) => {
         for (const id of names) {
           const generator = { generate: () => new Uint32Array(0) }
@@ -85,7 +85,7 @@ describe('a token conflict between instances', () => {
     )
   })
 
-  it('has the same winner, zones and token index after each of many small changes as after a full rebuild', () => {
+  it('has the same winner, zones and token index after each of many small changes as after a full rebuild', async () => {
     // Most tokens are unchanged, a few move and some conflict, which exercises the incremental update.
     const fields = {
       tokens: fc.uniqueArray(fc.nat(30_000), { maxLength: 12 }).map((list) => list.map((token) => token * 143_000)),
@@ -119,6 +119,6 @@ describe('a token conflict between instances', () => {
       }
     })
     // Shrinking rings with hundreds of tokens would take too long.
-    fc.assert(property, { endOnFailure: true, numRuns: 60 })
+    await fc.assert(property, { endOnFailure: true, numRuns: 60 })
   })
 })

@@ -1,5 +1,5 @@
 import type { UnixMs } from '@hearsay/kv/contract'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Ring } from '../src/api/ring.ts'
 import type { InstanceDesc, InstanceInit } from '../src/instances/instance-desc.ts'
@@ -147,7 +147,7 @@ describe('a RingView derived incrementally from the previous view', () => {
     maxLength: 15,
   })
 
-  it('equals one built from scratch through heartbeats, timeouts, state changes, deaths and topology changes, and never changes afterwards', () => {
+  it('equals one built from scratch through heartbeats, timeouts, state changes, deaths and topology changes, and never changes afterwards', async () => {
     const property = fc.property(settings, turns, ({ isLarge, ...rules }, turns) => {
       const world = new World(isLarge ? ringOf(66) : RingDesc.empty)
       for (const index of changing) world.write(index, { versions: withMark(undefined, index || undefined) })
@@ -168,7 +168,7 @@ describe('a RingView derived incrementally from the previous view', () => {
       }
       for (const { derived, answers } of history.reverse()) expect(answersOf(derived)).toBe(answers)
     })
-    fc.assert(property, { numRuns: 25 })
+    await fc.assert(property, { numRuns: 25 })
   })
 
   it.each<ViewOptions>([

@@ -1,5 +1,5 @@
 // Checks that doBatch settles like dskit's DoBatch, and runs its cleanup once.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { PartitionRingDesc, partition } from '../src/partitions/partition-ring-desc.ts'
 import { activePartitionBatchRing, PartitionRingView } from '../src/partitions/partition-ring-view.ts'
@@ -127,7 +127,7 @@ describe('doBatch', () => {
     const sets = fc.array(fc.uniqueArray(fc.nat(4), { minLength: 1, maxLength: 4 }), { minLength: 1, maxLength: 4 })
     const answers = fc.array(fc.constantFrom('ok' as const, 'ok' as const, 400, 500), { minLength: 5, maxLength: 5 })
     await fc.assert(
-      fc.asyncProperty(sets, answers, fc.nat(2), async (keys, outcomes, mayFail) => {
+      fc.property(sets, answers, fc.nat(2), async (keys, outcomes, mayFail) => {
         const maxErrors = (key: number): number => Math.min(mayFail, keys[key]!.length - 1)
         const ring = {
           instances: outcomes.map((_, index) => server(String(index))),

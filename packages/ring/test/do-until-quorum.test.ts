@@ -2,7 +2,7 @@
 // and leaves no call running.
 import { getEventListeners } from 'node:events'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { doBatch } from '../src/requests/batch.ts'
 import {
@@ -271,7 +271,7 @@ const anySet = fc.record({
 describe('doUntilQuorum with random replication sets', () => {
   it('settles with a quorum or a decisive error, and returns or cleans up each result once', async () => {
     await fc.assert(
-      fc.asyncProperty(anySet, async ({ answers, mayFail, countsZones, abortAfterMs, ...asking }) => {
+      fc.property(anySet, async ({ answers, mayFail, countsZones, abortAfterMs, ...asking }) => {
         const ids = answers.map(([zone], index) => `${zone}${index}`)
         const plan = Object.fromEntries(ids.map((id, index) => [id, answers[index]![1]]))
         const scene = new Replies(plan)

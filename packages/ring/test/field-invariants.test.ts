@@ -2,7 +2,7 @@
 // Method: random histories, after each step of which their results and warnings are compared with a simple model.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { MAX_COMPARED_SETTINGS, SettingsWatch } from '../src/api/settings-watch.ts'
 import { InstanceState } from '../src/instances/instance-desc.ts'
@@ -28,7 +28,7 @@ function ringOptions(id: string) {
   return { key: 'ring', store: new VirtualStore(system), system, instance, logger, warnings }
 }
 
-it('Predecessors replaces exactly the entries of stopped processes at its address', () => {
+it('Predecessors replaces exactly the entries of stopped processes at its address', async () => {
   const idOf = (pick: number): string => `web-0000000${pick % 4}`
   const cluster: ClusterView = {
     writesMarks: true,
@@ -39,7 +39,7 @@ it('Predecessors replaces exactly the entries of stopped processes at its addres
     watchReaders: () => () => {},
     watch: () => () => {},
   }
-  fc.assert(
+  await fc.assert(
     fc.property(history('here', 'here', 'elsewhere', 'leave', 'remove'), (steps) => {
       const predecessors = new Predecessors(ringOptions(idOf(0)), {}, cluster, new Uint32Array())
       const expected = new Set<string>()
@@ -58,8 +58,8 @@ it('Predecessors replaces exactly the entries of stopped processes at its addres
   )
 })
 
-it('Forgetter logs exactly what the latest edit removed, once its heartbeat is written', () => {
-  fc.assert(
+it('Forgetter logs exactly what the latest edit removed, once its heartbeat is written', async () => {
+  await fc.assert(
     fc.property(history('add', 'add', 'edit', 'edit', 'write'), (steps) => {
       const options = ringOptions('me')
       const { system, warnings } = options
@@ -87,43 +87,40 @@ it('Forgetter logs exactly what the latest edit removed, once its heartbeat is w
 it('PendingRequests settles all requests of a kind when the ring has the latest, and no others', async () => {
   const states = ['ACTIVE', 'JOINING'] as const
   await fc.assert(
-    fc.asyncProperty(
-      history('set-state', 'set-read-only', 'claim-tokens', 'write', 'claimed', 'end'),
-      async (steps) => {
-        const requests = new PendingRequests()
-        const unsettled = new Set<object>()
-        let model: { kind: string; choice: number }[] = []
-        for (const { action: kind, pick } of steps) {
-          const choice = pick % 2
-          const [state, readOnly, from] = [states[choice]!, choice === 1, `${choice}`]
-          if (kind === 'write' || kind === 'claimed') {
-            if (kind === 'write') requests.entryWritten(I(1, state, [], { readOnly }))
-            else requests.claimed(from, undefined)
-            model = model.filter(
-              (each) => each.choice !== choice || (each.kind === 'claim-tokens') === (kind === 'write'),
-            )
-          } else if (kind === 'end') {
-            requests.end(new Error('left'))
-            model = []
-          } else {
-            for (const each of model) if (each.kind === kind && kind !== 'claim-tokens') each.choice = choice
-            const added = { kind, choice }
-            const settled = (): boolean => unsettled.delete(added)
-            model.push(added)
-            unsettled.add(added)
-            requests.add({ kind, state: InstanceState[state], readOnly, from } as EntryRequest).then(settled, settled)
-          }
-          await settle()
-          expect([...unsettled]).toEqual(model)
+    fc.property(history('set-state', 'set-read-only', 'claim-tokens', 'write', 'claimed', 'end'), async (steps) => {
+      const requests = new PendingRequests()
+      const unsettled = new Set<object>()
+      let model: { kind: string; choice: number }[] = []
+      for (const { action: kind, pick } of steps) {
+        const choice = pick % 2
+        const [state, readOnly, from] = [states[choice]!, choice === 1, `${choice}`]
+        if (kind === 'write' || kind === 'claimed') {
+          if (kind === 'write') requests.entryWritten(I(1, state, [], { readOnly }))
+          else requests.claimed(from, undefined)
+          model = model.filter(
+            (each) => each.choice !== choice || (each.kind === 'claim-tokens') === (kind === 'write'),
+          )
+        } else if (kind === 'end') {
+          requests.end(new Error('left'))
+          model = []
+        } else {
+          for (const each of model) if (each.kind === kind && kind !== 'claim-tokens') each.choice = choice
+          const added = { kind, choice }
+          const settled = (): boolean => unsettled.delete(added)
+          model.push(added)
+          unsettled.add(added)
+          requests.add({ kind, state: InstanceState[state], readOnly, from } as EntryRequest).then(settled, settled)
         }
-      },
-    ),
+        await settle()
+        expect([...unsettled]).toEqual(model)
+      }
+    }),
     few,
   )
 })
 
-it('SettingsWatch warns once of each set of other settings, and of at most MAX_COMPARED_SETTINGS', () => {
-  fc.assert(
+it('SettingsWatch warns once of each set of other settings, and of at most MAX_COMPARED_SETTINGS', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: 4, max: 33 }), { maxLength: 60, size: 'max' }), (factors) => {
       const options = ringOptions('me')
       const watch = new SettingsWatch(options)

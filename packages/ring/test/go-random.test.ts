@@ -2,7 +2,7 @@
 // generator.
 import { createHash } from 'node:crypto'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { GoRandom, goConstants, reduceSeed, shardSeed } from '../src/lookup/shuffle-shards.ts'
 import { constantsOfGo } from './go-random-table.ts'
@@ -47,9 +47,9 @@ describe('GoRandom', () => {
     expect(draws(seedOf(1n), 1000).at(-1)).toBe(1935624125)
   })
 
-  it('produces the same numbers with lazy and with full state initialization', () => {
+  it('produces the same numbers with lazy and with full state initialization', async () => {
     const any = fc.oneof(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), fc.constantFrom(0n, MODULUS - 1n))
-    fc.assert(
+    await fc.assert(
       fc.property(any, (seed) => {
         expect(draws(seedOf(seed), 700)).toEqual(naiveDraws(seed, 700))
       }),

@@ -1,5 +1,5 @@
 // Goal: a view that is derived from an earlier one has the heartbeats of a view that is built from scratch.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { withPause } from '../src/instances/heartbeat-pause.ts'
 import { withMark } from '../src/instances/marks.ts'
@@ -26,13 +26,13 @@ it('dates a paused heartbeat by its member, or by the end of the pause without m
   expect(ages(new RingView(entries, now))).toEqual([80, 80, 80, 200, 200])
 })
 
-it('derives the same view after any edits, status changes and clock steps', () => {
+it('derives the same view after any edits, status changes and clock steps', async () => {
   const step = fc.record({
     kind: fc.constantFrom('pause', 'heartbeat', 'remove', 'tombstone', 'suspect', 'alive', 'wait'),
     mark: fc.integer({ min: 1, max: 4 }),
     seconds: fc.integer({ min: -5, max: 40 }),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
       const since = new Map<number, number>()
       const silences = { version: 0, silentSince: (mark: number) => since.get(mark) }

@@ -6,7 +6,7 @@ import { asUnixMs } from '@hearsay/kv'
 import { Histogram } from '@hearsay/kv/internal'
 import { type Deferred, deferred } from '@hearsay/runtime/internal'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { DelayTracker } from '../src/api/delay-tracker.ts'
 import { Ring } from '../src/api/ring.ts'
@@ -105,7 +105,7 @@ function expectOrderlyLifecycle<Value>(
 
 it.each(['basic', 'classic'] as const)(
   'a %s lifecycler has either one edit in flight or a deadline, joins at most once, and is silent after its end',
-  (kind) => {
+  async (kind) => {
     const period = fc.constantFrom(0, 3000)
     const options = fc.record({ observePeriodMs: period, finalSleepMs: period, keepOnLeave: fc.boolean() })
     const requests = [
@@ -117,7 +117,7 @@ it.each(['basic', 'classic'] as const)(
       // The classic lifecycler refuses most changes of state.
       ...(kind === 'basic' ? [{ kind: 'set-state', state: InstanceState.JOINING }] : []),
     ]
-    fc.assert(
+    await fc.assert(
       fc.property(options, lifecyclerSteps, (options, steps) =>
         expectOrderlyLifecycle<RingDesc>(SimulatedLifecycler[kind](options).machine, RingDesc.empty, requests, steps),
       ),
@@ -126,9 +126,9 @@ it.each(['basic', 'classic'] as const)(
   },
 )
 
-it('PartitionLifecycler has either one edit in flight or a deadline, joins at most once, and is silent after its end', () => {
+it('PartitionLifecycler has either one edit in flight or a deadline, joins at most once, and is silent after its end', async () => {
   const options = fc.record({ createPartition: fc.boolean(), removeOwnerOnLeave: fc.boolean() })
-  fc.assert(
+  await fc.assert(
     fc.property(options, lifecyclerSteps, (options, steps) => {
       const machine = new PartitionLifecycler({ instanceId: 'me', partition: 0, ...options })
       expectOrderlyLifecycle<PartitionRingDesc>(machine, PartitionRingDesc.empty, [{ kind: 'leave' }], steps)
@@ -141,9 +141,9 @@ const memberEvents = history('join', 'alive', 'suspect', 'fail', 'leave', 'updat
 const addresses = ['10.0.0.1:1', '10.0.0.1:2', '10.0.0.2:1', '10.0.0.3:1']
 const memberOf = (pick: number) => ({ name: idOf(pick), address: addresses[pick % 4]!, incarnation: 1 })
 
-it('DeadMembers answers alike by name, mark and address, and raises its version when an answer changes', () => {
+it('DeadMembers answers alike by name, mark and address, and raises its version when an answer changes', async () => {
   const everyone = Array.from({ length: 12 }, (_, pick) => memberOf(pick))
-  fc.assert(
+  await fc.assert(
     fc.property(memberEvents, (steps) => {
       const members = new DeadMembers(new VirtualSystem())
       const model = new Map<string, { address: string; status: string }>()
@@ -178,8 +178,8 @@ it('DeadMembers answers alike by name, mark and address, and raises its version 
   )
 })
 
-it('DeadMembers remembers exactly the 10,000 latest deaths, after any history', () => {
-  fc.assert(
+it('DeadMembers remembers exactly the 10,000 latest deaths, after any history', async () => {
+  await fc.assert(
     fc.property(memberEvents, (steps) => {
       const members = new DeadMembers(new VirtualSystem())
       for (const { action: type, pick } of steps) members.memberChanged({ type, member: memberOf(pick) })
@@ -193,7 +193,7 @@ it('DeadMembers remembers exactly the 10,000 latest deaths, after any history', 
 
 it('LateHeartbeats has one timer while there is a suspect and a ring, and none after an idle check', async () => {
   await fc.assert(
-    fc.asyncProperty(history('suspect', 'alive', 'fail', 'update', 'store', 'delete', 'wait'), async (steps) => {
+    fc.property(history('suspect', 'alive', 'fail', 'update', 'store', 'delete', 'wait'), async (steps) => {
       const system = new VirtualSystem()
       const late = new LateHeartbeats('self', { nameIfAlive: () => undefined }, () => {}, system)
       const [suspects, keys] = [new Set<string>(), new Set<string>()]
@@ -220,7 +220,7 @@ it('LateHeartbeats has one timer while there is a suspect and a ring, and none a
 it("OwnInstances counts claims, and removes the member's mark from exactly the entries that have none", async () => {
   const mark = markOfMember(memberOf(0))
   await fc.assert(
-    fc.asyncProperty(history('claim', 'release', 'wait'), async (steps) => {
+    fc.property(history('claim', 'release', 'wait'), async (steps) => {
       const system = new VirtualSystem()
       const store = new VirtualStore(system)
       const own = new OwnInstances(store, system, () => mark)
@@ -267,8 +267,8 @@ it('OwnInstances sets a timer only for a change with a stale entry, and retries 
   expect(write('other', mark + 1)).toBe(0)
 })
 
-it('SilenceWatch reports exactly the entries that it has seen unchanged for too long', () => {
-  fc.assert(
+it('SilenceWatch reports exactly the entries that it has seen unchanged for too long', async () => {
+  await fc.assert(
     fc.property(history('heartbeat', 'remove', 'wait', 'wait'), (steps) => {
       const system = new VirtualSystem()
       const watch = new SilenceWatch(system, undefined, pauseEndMs)
@@ -287,8 +287,8 @@ it('SilenceWatch reports exactly the entries that it has seen unchanged for too 
   )
 })
 
-it('DeadInstances returns what filtering from scratch does, through heartbeats, deaths and revivals', () => {
-  fc.assert(
+it('DeadInstances returns what filtering from scratch does, through heartbeats, deaths and revivals', async () => {
+  await fc.assert(
     fc.property(history('heartbeat', 'heartbeat', 'toggle', 'remove', 'look back'), (steps) => {
       const dead = new Set<string>()
       const deaths = { version: 0, isDead: ({ id }: { id: string }) => dead.has(id), watch: () => () => {} }
@@ -315,12 +315,12 @@ it('DeadInstances returns what filtering from scratch does, through heartbeats, 
   )
 })
 
-it('Readiness is ready from the first time that every check has been healthy for minReadyMs', () => {
+it('Readiness is ready from the first time that every check has been healthy for minReadyMs', async () => {
   const views = {
     healthy: new RingView(ring({ me: I(1000, 'ACTIVE', [1]) }), at(1000)),
     joining: new RingView(ring({ me: I(1000, 'JOINING', [1]) }), at(1000)),
   }
-  fc.assert(
+  await fc.assert(
     fc.property(history('healthy', 'healthy', 'joining'), (steps) => {
       const readiness = new Readiness({ minReadyMs: 3 })
       let seen = ''
@@ -333,8 +333,8 @@ it('Readiness is ready from the first time that every check has been healthy for
   )
 })
 
-it('RecentMap keeps the most recent half of its limit, and never more than the limit', () => {
-  fc.assert(
+it('RecentMap keeps the most recent half of its limit, and never more than the limit', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(2, 4, 6), history('get'), (limit, steps) => {
       const replayed = (): RecentMap<number, number> => {
         const map = new RecentMap<number, number>(limit)
@@ -351,8 +351,8 @@ it('RecentMap keeps the most recent half of its limit, and never more than the l
   )
 })
 
-it("ShardCache draws a shard only if it is not among the tenant's last 8 draws", () => {
-  fc.assert(
+it("ShardCache draws a shard only if it is not among the tenant's last 8 draws", async () => {
+  await fc.assert(
     fc.property(history('a', 'a', 'a', 'b'), (steps) => {
       const cache = new ShardCache<string>(() => 1)
       const draws = { a: [] as string[], b: [] as string[] }
@@ -370,8 +370,8 @@ it("ShardCache draws a shard only if it is not among the tenant's last 8 draws",
   )
 })
 
-it('RingCache creates one ring for each key and set of options, and lists each once', () => {
-  fc.assert(
+it('RingCache creates one ring for each key and set of options, and lists each once', async () => {
+  await fc.assert(
     fc.property(history('a', 'b'), (steps) => {
       const cache = new RingCache(() => expect.unreachable())
       const model = new Map<string, Ring>()
@@ -395,7 +395,7 @@ it('RingCache creates one ring for each key and set of options, and lists each o
 
 it('ClientPool has at most one open client for each address, and closes every client once', async () => {
   await fc.assert(
-    fc.asyncProperty(history('get', 'get', 'create', 'create', 'refuse', 'remove', 'check'), async (steps) => {
+    fc.property(history('get', 'get', 'create', 'create', 'refuse', 'remove', 'check'), async (steps) => {
       const system = new VirtualSystem()
       type Client = { address: string; closes: number; isCreated: boolean; end: Deferred }
       const all: Client[] = []
@@ -452,7 +452,7 @@ it('ClientPool has at most one open client for each address, and closes every cl
 
 it('TokenSaver runs one save at a time, only of the latest tokens, and has stored them when it closes', async () => {
   await fc.assert(
-    fc.asyncProperty(history('save', 'succeed', 'fail', 'wait'), async (steps) => {
+    fc.property(history('save', 'succeed', 'fail', 'wait'), async (steps) => {
       const system = new VirtualSystem()
       const inFlight: { token: number | undefined; end: Deferred }[] = []
       let latest: number | undefined
@@ -488,7 +488,7 @@ it('TokenSaver runs one save at a time, only of the latest tokens, and has store
 
 it('RingMerges has at most one timer, warns at most once in a window, and names 2 to 5 instances', async () => {
   await fc.assert(
-    fc.asyncProperty(history('arrive', 'arrive', 'arrive', 'arrive', 'leave', 'wait'), async (steps) => {
+    fc.property(history('arrive', 'arrive', 'arrive', 'arrive', 'leave', 'wait'), async (steps) => {
       const system = new VirtualSystem()
       const named: number[] = []
       const merges = new RingMerges({
@@ -520,7 +520,7 @@ it('RingMerges has at most one timer, warns at most once in a window, and names 
 
 it("DelayTracker measures each other member's beacon once, and counts its own only as published", async () => {
   await fc.assert(
-    fc.asyncProperty(history('receive', 'wait'), async (steps) => {
+    fc.property(history('receive', 'wait'), async (steps) => {
       const members = new Members()
       const { store, system } = members.parts('me')
       store.declare(propagationDelayTracker)
@@ -542,8 +542,8 @@ it("DelayTracker measures each other member's beacon once, and counts its own on
   )
 })
 
-it('OwnEntry writes rising timestamps, the requested flag, and its full number of uncontested tokens', () => {
-  fc.assert(
+it('OwnEntry writes rising timestamps, the requested flag, and its full number of uncontested tokens', async () => {
+  await fc.assert(
     fc.property(history('write', 'write', 'lose', 'contest', 'forget', 'flag'), (steps) => {
       const generator = randomTokens(new VirtualSystem().random)
       const own = new OwnEntry({
@@ -582,7 +582,7 @@ it('OwnEntry writes rising timestamps, the requested flag, and its full number o
 
 it('the cached view of a Ring equals a new one, as entries change and heartbeats time out', async () => {
   await fc.assert(
-    fc.asyncProperty(history('heartbeat', 'remove', 'wait', 'wait'), async (steps) => {
+    fc.property(history('heartbeat', 'remove', 'wait', 'wait'), async (steps) => {
       const system = new VirtualSystem()
       const store = new VirtualStore(system)
       const reader = new Ring({ key: 'ring', store, system, instance: { id: 'me', address: 'me:1' } })
@@ -602,7 +602,7 @@ it('the cached view of a Ring equals a new one, as entries change and heartbeats
 
 it('PartitionOwner counts consistently, settles its promises and leaves no timer, and PartitionRing follows it', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.boolean(),
       history('wait', 'wait', 'wait', 'break', 'mend', 'own', 'stop'),
       async (removeOwnerOnLeave, steps) => {

@@ -1,6 +1,6 @@
 // Checks that a ring's JSON form uses dskit's property names and round-trips, and that errors report the path of the
 // invalid value.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { RingError } from '../src/errors.ts'
 import { InstanceDesc } from '../src/instances/instance-desc.ts'
@@ -44,8 +44,8 @@ describe('a ring as JSON', () => {
     })
   })
 
-  it('round-trips everything except unknown fields', () => {
-    fc.assert(
+  it('round-trips everything except unknown fields', async () => {
+    await fc.assert(
       fc.property(anyRing, (any) => {
         const known = any.with([...any].map(([name, entry]) => [name, entry.with({ unknown: new Uint8Array(0) })]))
         const json = JSON.parse(JSON.stringify(ringDesc.toJson(known)))

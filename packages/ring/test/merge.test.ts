@@ -1,7 +1,7 @@
 // Tests ring merging with individual cases, then checks the merge laws over random rings.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { encodeInstance, encodeRing, encodeRingMessage } from '../src/instances/encode.ts'
 import { InstanceState } from '../src/instances/instance-desc.ts'
@@ -190,8 +190,8 @@ describe('replacing a ring in a local edit', () => {
     expect(replaceRing(state, ring({ a: I(10, 'ACTIVE', [1]) }), at(20)).change).toBeUndefined()
   })
 
-  it('the resulting delta, merged into a replica of the old ring, gives the new ring', () => {
-    fc.assert(
+  it('the resulting delta, merged into a replica of the old ring, gives the new ring', async () => {
+    await fc.assert(
       fc.property(anyRing, anyRing, (old, next) => {
         const { state, change } = replaceRing(old, next, NOW)
         expect(plain(mergeRings(old, change ?? RingDesc.empty, NOW).state)).toEqual(plain(state))
@@ -222,8 +222,8 @@ describe('ring tombstones', () => {
     expect(dropTombstones(R, undefined).state).toBe(R)
   })
 
-  it('are counted correctly in any ring', () => {
-    fc.assert(
+  it('are counted correctly in any ring', async () => {
+    await fc.assert(
       fc.property(anyRing, fc.constantFrom(undefined, at(0), at(1), NOW, at(150_000)), (any, limit) => {
         const { state, removedCount, remainingCount } = dropTombstones(any, limit)
         const isOld = (timestamp: number | bigint) => limit === undefined || Number(timestamp) * 1000 < limit
@@ -251,8 +251,8 @@ describe('ring merge laws', () => {
     expect(owners(x)).toEqual(owners(y))
   }
 
-  it('merging is commutative', () => {
-    fc.assert(
+  it('merging is commutative', async () => {
+    await fc.assert(
       fc.property(anyRing, anyRing, (a, b) => {
         alike(join(a, b), join(b, a))
       }),
@@ -260,8 +260,8 @@ describe('ring merge laws', () => {
     )
   })
 
-  it('merging is associative', () => {
-    fc.assert(
+  it('merging is associative', async () => {
+    await fc.assert(
       fc.property(anyRing, anyRing, anyRing, (a, b, c) => {
         alike(join(join(a, b), c), join(a, join(b, c)))
       }),
@@ -269,8 +269,8 @@ describe('ring merge laws', () => {
     )
   })
 
-  it('merging is idempotent, and reports no change the second time', () => {
-    fc.assert(
+  it('merging is idempotent, and reports no change the second time', async () => {
+    await fc.assert(
       fc.property(anyRing, anyRing, (a, b) => {
         const once = join(a, b)
         expect(mergeRings(once, b, NOW)).toEqual({ state: once, change: undefined })
@@ -279,8 +279,8 @@ describe('ring merge laws', () => {
     )
   })
 
-  it('the change lists the differing entries, and merging it into a replica of the old ring gives the new ring', () => {
-    fc.assert(
+  it('the change lists the differing entries, and merging it into a replica of the old ring gives the new ring', async () => {
+    await fc.assert(
       fc.property(anyRing, anyRing, (a, b) => {
         const { state, change } = mergeRings(a, b, NOW)
         alike(join(a, change ?? RingDesc.empty), state)
@@ -293,8 +293,8 @@ describe('ring merge laws', () => {
     )
   })
 
-  it('merging never replaces an entry with one that ranks lower', () => {
-    fc.assert(
+  it('merging never replaces an entry with one that ranks lower', async () => {
+    await fc.assert(
       fc.property(anyRing, anyRing, (a, b) => {
         const { state } = mergeRings(a, b, NOW)
         for (const [name, entry] of a) expect(compareEntries(state.get(name)!, entry, NOW)).toBeGreaterThanOrEqual(0)
@@ -302,8 +302,8 @@ describe('ring merge laws', () => {
     )
   })
 
-  it('the order of entries is total', () => {
-    fc.assert(
+  it('the order of entries is total', async () => {
+    await fc.assert(
       fc.property(anyEntry, anyEntry, anyEntry, (a, b, c) => {
         const [ab, ba] = [compareEntries(a, b, NOW), compareEntries(b, a, NOW)]
         expect(Math.sign(ab)).toBe(-Math.sign(ba) + 0)
@@ -314,7 +314,7 @@ describe('ring merge laws', () => {
     )
   })
 
-  it('the result matches dskit for inputs on which dskit satisfies the laws', () => {
+  it('the result matches dskit for inputs on which dskit satisfies the laws', async () => {
     // With one version per name and second, positive timestamps and no shared tokens, dskit's rule reduces to: a
     // strictly newer entry wins, and so does a removal from the same second.
     const tame = fc.array(fc.tuple(fc.constantFrom('a', 'b', 'c'), fc.integer({ min: 1, max: 4 })), { maxLength: 6 })
@@ -327,7 +327,7 @@ describe('ring merge laws', () => {
           ]),
         ),
       )
-    fc.assert(
+    await fc.assert(
       fc.property(tame, tame, (x, y) => {
         const [a, b] = [toRing(x), toRing(y)]
         const expected = new Map([...a])

@@ -1,7 +1,7 @@
 // Checks the key ranges that moved between two random small rings, by comparing the owner of each key around a token.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { InstanceDesc } from '../src/instances/instance-desc.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
@@ -14,8 +14,8 @@ const view = (entries: Parameters<typeof ring>[0]) => new RingView(ring(entries)
 const keys = [...Array.from({ length: 16 }, (_, key) => key), 2 ** 31, 2 ** 32 - 2, 2 ** 32 - 1]
 
 describe('moved ranges', () => {
-  it('agree with the owner of every key', () => {
-    fc.assert(
+  it('agree with the owner of every key', async () => {
+    await fc.assert(
       fc.property(anyRing, anyRing, (a, b) => {
         const [before, after] = [new RingView(a, NOW), new RingView(b, NOW)]
         const moved = movedRanges(before.instances, after.instances)
@@ -35,7 +35,7 @@ describe('moved ranges', () => {
     )
   })
 
-  it('are the same if only the tokens around the changed instances are compared', () => {
+  it('are the same if only the tokens around the changed instances are compared', async () => {
     const entry = fc.record({
       tokens: fc.uniqueArray(fc.oneof(fc.nat(60), fc.constant(2 ** 32 - 1)), { maxLength: 4 }),
       state: fc.constantFrom(0, 0, 0, 1),
@@ -54,7 +54,7 @@ describe('moved ranges', () => {
         ),
       )
     const edits = fc.array(fc.tuple(fc.nat(11), fc.option(entry, { freq: 3 })), { maxLength: 3 })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(entry, { minLength: 10, maxLength: 10 }), edits, fc.nat(20), (entries, changes, dead) => {
         const edited = Object.assign([...entries], Object.fromEntries(changes))
         const [before, after] = [new RingView(ringOf(entries), at(1000)), new RingView(ringOf(edited), at(1000))]
@@ -67,8 +67,8 @@ describe('moved ranges', () => {
     )
   })
 
-  it('report for each string or numeric key whether it was gained or lost', () => {
-    fc.assert(
+  it('report for each string or numeric key whether it was gained or lost', async () => {
+    await fc.assert(
       fc.property(anyRing, anyRing, fc.string(), (a, b, text) => {
         const [before, after] = [new RingView(a, NOW), new RingView(b, NOW)]
         for (const { id } of [...before.instances, ...after.instances]) {

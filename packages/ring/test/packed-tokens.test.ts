@@ -1,7 +1,7 @@
 // Checks the fast token decoder and encoder against the general ones, with valid and corrupt lists.
 import { DecodeError, FieldReader, FieldWriter, RepeatedUint32 } from '@hearsay/encoding'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { SpreadTokenReader } from '../src/instances/decode.ts'
 import { packSpreadTokens } from '../src/instances/encode.ts'
@@ -36,10 +36,10 @@ function readLongWay(field: Uint8Array): Uint32Array | undefined {
   }
 }
 
-it('the fast token reader decodes ascending tokens like the general reader, and declines all other lists', () => {
+it('the fast token reader decodes ascending tokens like the general reader, and declines all other lists', async () => {
   const lists = fc.array(token, { maxLength: 60 })
   const order = fc.constantFrom(ascending, oneTwice, (tokens: readonly number[]) => tokens)
-  fc.assert(
+  await fc.assert(
     fc.property(lists, order, fc.option(fc.tuple(fc.nat(), fc.nat({ max: 255 }))), (any, inOrder, damage) => {
       const { field, start } = packed(inOrder(any))
       if (damage && field.length > start) field[start + (damage[0] % (field.length - start))] = damage[1]
@@ -52,10 +52,10 @@ it('the fast token reader decodes ascending tokens like the general reader, and 
   )
 })
 
-it('the fast token reader decodes each token list of a realistic ring separately', () => {
+it('the fast token reader decodes each token list of a realistic ring separately', async () => {
   const spread = fc.array(fc.nat({ max: 0xffff_ffff }), { minLength: 128, maxLength: 1024 })
   const kept: (readonly [Uint32Array, number[]])[] = []
-  fc.assert(
+  await fc.assert(
     fc.property(spread, (any) => {
       const tokens = ascending(any.map((each, at) => Math.imul(each + at, 2_654_435_761) >>> 0))
       const { field, start } = packed(tokens)
@@ -67,8 +67,8 @@ it('the fast token reader decodes each token list of a realistic ring separately
   for (const [list, tokens] of kept) expect([...list]).toEqual(tokens)
 })
 
-it('the fast token writer produces the same bytes as the general writer', () => {
-  fc.assert(
+it('the fast token writer produces the same bytes as the general writer', async () => {
+  await fc.assert(
     fc.property(fc.array(token, { minLength: 1, maxLength: 60 }), (any) => {
       const tokens = ascending(any)
       const { field, start } = packed(tokens)

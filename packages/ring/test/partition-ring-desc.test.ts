@@ -9,7 +9,7 @@ import {
 import { compressSnappy, uncompressSnappy } from '@hearsay/encoding'
 import { asUnixMs } from '@hearsay/kv'
 import { checkLaws } from '@hearsay/kv/laws'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { partitionRingDesc } from '../src/partitions/merge-and-tombstones.ts'
 import {
@@ -220,8 +220,8 @@ const anyRing = fc
   .map(([partitions, owners]) => PartitionRingDesc.empty.with(partitions.map(partition), owners))
 
 describe('the partition ring codec', () => {
-  it('is compatible with protobuf-es in both directions', () => {
-    fc.assert(
+  it('is compatible with protobuf-es in both directions', async () => {
+    await fc.assert(
       fc.property(anyRing, (any) => {
         // protobuf-es keeps maps in plain objects and loses this name. The next test covers it.
         fc.pre(!any.owners.has('__proto__'))
@@ -277,7 +277,7 @@ describe('the partition ring codec', () => {
 })
 
 describe('a partition ring as JSON', () => {
-  it("uses dskit's property names, and round-trips without loss", () => {
+  it("uses dskit's property names, and round-trips without loss", async () => {
     const json = {
       partitions: {
         '3': { tokens: [1, 9], state: 'PartitionActive', stateTimestamp: 10, id: 3 },
@@ -292,7 +292,7 @@ describe('a partition ring as JSON', () => {
       owners: { 'ingester-1/3': { ownedPartition: 3, state: 'OwnerActive', updatedTimestamp: 10 } },
     }
     expect(partitionRingDesc.toJson(partitionRingDesc.fromJson(json))).toEqual(json)
-    fc.assert(
+    await fc.assert(
       fc.property(anyRing, (any) => {
         const through = partitionRingDesc.fromJson(JSON.parse(JSON.stringify(partitionRingDesc.toJson(any))))
         expect(partitionRingDesc.toJson(through)).toEqual(partitionRingDesc.toJson(any))

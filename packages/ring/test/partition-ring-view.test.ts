@@ -1,7 +1,7 @@
 // Checks partition ring lookups against results recorded from dskit, and against a naive implementation for random
 // rings.
 import { asUnixMs } from '@hearsay/kv'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { InstanceDesc } from '../src/instances/instance-desc.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
@@ -89,8 +89,8 @@ const anyKey = fc.oneof(
 )
 
 describe('PartitionRingView with random rings', () => {
-  it('maps each key to the next Active partition, singly and in batches', () => {
-    fc.assert(
+  it('maps each key to the next Active partition, singly and in batches', async () => {
+    await fc.assert(
       fc.property(anyPartitions, fc.array(anyKey), (partitions, keys) => {
         const view = viewOf(partitions)
         fc.pre(view.activeCount > 0)
@@ -106,9 +106,9 @@ describe('PartitionRingView with random rings', () => {
     )
   })
 
-  it('computes the same shards as a naive implementation, with and without lookback', () => {
+  it('computes the same shards as a naive implementation, with and without lookback', async () => {
     const question = fc.tuple(fc.constantFrom('a', 'b'), fc.integer({ min: -1, max: 10 }), fc.option(fc.nat(10)))
-    fc.assert(
+    await fc.assert(
       fc.property(anyPartitions, fc.array(question, { maxLength: 12 }), (partitions, questions) => {
         const view = viewOf(partitions)
         for (const [identifier, size, ago] of questions) {
@@ -122,8 +122,8 @@ describe('PartitionRingView with random rings', () => {
     )
   })
 
-  it('changes a shard by at most one partition when one is added or removed', () => {
-    fc.assert(
+  it('changes a shard by at most one partition when one is added or removed', async () => {
+    await fc.assert(
       fc.property(anyPartitions, fc.nat(8), fc.integer({ min: 1, max: 8 }), (partitions, at, size) => {
         fc.pre(at < partitions.length)
         const [all, fewer] = [viewOf(partitions), viewOf(partitions.filter((_, index) => index !== at))]
@@ -137,8 +137,8 @@ describe('PartitionRingView with random rings', () => {
     )
   })
 
-  it("divides the key space into ranges that match each key's partition", () => {
-    fc.assert(
+  it("divides the key space into ranges that match each key's partition", async () => {
+    await fc.assert(
       fc.property(anyPartitions, anyKey, (partitions, key) => {
         fc.pre(partitions.length > 0)
         const view = viewOf(partitions)
@@ -169,7 +169,7 @@ function naiveShard(all: readonly PartitionDesc[], identifier: string, asked: nu
   let size = asked <= 0 || asked >= all.length ? all.length : asked
   const included = new Set<number>()
   const excluded = new Set<number>()
-  for (let isStopped = true; included.size < size && isStopped; ) {
+  for (let isStopped = true; included.size < size && isStopped;) {
     const draw = random.uint32()
     const start = Math.max(
       0,

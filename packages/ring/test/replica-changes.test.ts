@@ -2,7 +2,7 @@
 // Method: the replicas that lookups find for each key, in random small rings and on real members on virtual time.
 import { inspect } from 'node:util'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { Ring } from '../src/api/ring.ts'
 import { fnv1a32, ignoreUnhealthyReplication, operations, rangesInclude } from '../src/index.ts'
@@ -15,7 +15,7 @@ import { at } from './rings.ts'
 
 const COUNT = 6
 
-it('reports the difference between the replicas that lookups find', () => {
+it('reports the difference between the replicas that lookups find', async () => {
   const entry = fc.record({
     slots: fc.uniqueArray(fc.nat(5), { maxLength: 3 }),
     zone: fc.constantFrom('', 'x', 'y', 'z'),
@@ -24,7 +24,7 @@ it('reports the difference between the replicas that lookups find', () => {
   const edits = fc.array(fc.tuple(fc.nat(COUNT - 1), fc.option(entry, { freq: 2 })), { maxLength: 3 })
   const anyRules = fc.record({ replicationFactor: fc.integer({ min: 1, max: 4 }), zoneAwareness: fc.boolean() })
   const tokens = [...Array.from({ length: 6 * COUNT + 1 }, (_, token) => token), 2 ** 32 - 1]
-  fc.assert(
+  await fc.assert(
     fc.property(entries, edits, anyRules, (first, changes, rules) => {
       const [before, now] = [first, Object.assign([...first], Object.fromEntries(changes))].map(
         (list: typeof first) => {

@@ -1,7 +1,7 @@
 // Checks replica lookups against results recorded from dskit, and against a naive implementation for random rings.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { RingError } from '../src/errors.ts'
 import { InstanceDesc, InstanceState, type InstanceStateName } from '../src/instances/instance-desc.ts'
@@ -187,9 +187,9 @@ describe('the replicas of a key', () => {
       })
     })
 
-  it('match a naive implementation for random rings', () => {
+  it('match a naive implementation for random rings', async () => {
     const shapes = { extended: 0, partial: 0 }
-    fc.assert(
+    await fc.assert(
       fc.property(
         anyInstances,
         fc.integer({ min: 0, max: 41 }),
@@ -234,8 +234,8 @@ describe('the replicas of a key', () => {
     expect(shapes.partial).toBeGreaterThan(20)
   })
 
-  it('returned by preferred() are the same as in a ring that has only the ACTIVE instances', () => {
-    fc.assert(
+  it('returned by preferred() are the same as in a ring that has only the ACTIVE instances', async () => {
+    await fc.assert(
       fc.property(anyInstances, fc.integer({ min: 0, max: 41 }), fc.boolean(), (instances, key, zoneAwareness) => {
         const toRing = (some: readonly NaiveInstance[]) =>
           RingDesc.of(

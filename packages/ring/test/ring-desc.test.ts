@@ -1,6 +1,6 @@
 // Checks that RingDesc behaves as an immutable map sorted by name in byte order, and that its versions share unchanged
 // entries.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { InstanceDesc, tokenList } from '../src/instances/instance-desc.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
@@ -20,8 +20,8 @@ const edits = fc.array(
 )
 
 describe('RingDesc', () => {
-  it('matches a reference Map after random edits, and leaves earlier versions unchanged', () => {
-    fc.assert(
+  it('matches a reference Map after random edits, and leaves earlier versions unchanged', async () => {
+    await fc.assert(
       fc.property(fc.array(edits, { maxLength: 6 }), (batches) => {
         const versions: [RingDesc, Map<string, InstanceDesc>][] = [[RingDesc.empty, new Map()]]
         for (const batch of batches) {
@@ -80,8 +80,8 @@ describe('InstanceDesc', () => {
     expect(() => I(1.5)).toThrow(RangeError)
   })
 
-  it('sorts and deduplicates tokens, and reuses an already sorted array', () => {
-    fc.assert(
+  it('sorts and deduplicates tokens, and reuses an already sorted array', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 20 })), (tokens) => {
         expect([...tokenList(tokens)]).toEqual([...new Set(tokens)].sort((a, b) => a - b))
       }),

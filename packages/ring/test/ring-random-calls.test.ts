@@ -1,7 +1,7 @@
 // Calls a ring's methods in random order, with a store that is slow and sometimes fails.
 import type { ValueType } from '@hearsay/kv/contract'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { Ring } from '../src/api/ring.ts'
 import { InstanceState } from '../src/instances/instance-desc.ts'
@@ -44,7 +44,7 @@ const course = fc.array(fc.record({ act: deeds, thenMs: fc.constantFrom(0, 0, 50
 
 it('a ring settles every call and leaks no timer, for any order of calls', async () => {
   await fc.assert(
-    fc.asyncProperty(course, fc.boolean(), async (steps, hasFile) => {
+    fc.property(course, fc.boolean(), async (steps, hasFile) => {
       const system = new VirtualSystem()
       const store = new FlakyStore(system)
       store.random = system.random

@@ -1,6 +1,6 @@
 // Tests the contents of a ring snapshot.
 import { createHash } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { RingDesc } from '../src/instances/ring-desc.ts'
 import { operations } from '../src/lookup/operations.ts'
@@ -64,11 +64,11 @@ describe('RingView heartbeats', () => {
     expect(view.instances.map((instance) => instance.serves(operations.read))).toEqual([true, false, true])
   })
 
-  it('keep their health until validUntil, and not longer', () => {
+  it('keep their health until validUntil, and not longer', async () => {
     const options = { heartbeatTimeoutMs: 1_000 }
     const healthOf = (any: RingDesc, wallNow: typeof NOW) =>
       new RingView(any, wallNow, options).instances.map(({ isHeartbeatHealthy }) => isHeartbeatHealthy)
-    fc.assert(
+    await fc.assert(
       fc.property(anyRing, fc.integer({ min: -5_000_000, max: 5_000_000 }), (any, shift) => {
         const wallNow = (NOW + shift) as typeof NOW
         const { validUntil } = new RingView(any, wallNow, options)
@@ -88,8 +88,8 @@ describe('RingView heartbeats', () => {
 })
 
 describe('a RingView derived from a previous view', () => {
-  it('equals a view built from scratch', () => {
-    fc.assert(
+  it('equals a view built from scratch', async () => {
+    await fc.assert(
       fc.property(anyRing, anyRing, fc.integer({ min: 0, max: 14 }), (before, after, key) => {
         const mixed = before.with([...after].slice(0, 2))
         const fresh = new RingView(mixed, NOW)
@@ -151,8 +151,8 @@ describe('RingView ownership', () => {
     expect(share(ring({ a: I(1, 'ACTIVE', [0]) }))).toEqual({ a: [2 ** 32, 2 ** 32] })
   })
 
-  it('equals the fraction of keys that each instance owns', () => {
-    fc.assert(
+  it('equals the fraction of keys that each instance owns', async () => {
+    await fc.assert(
       fc.property(anyRing, (any) => {
         const view = new RingView(any, NOW)
         const shares = view.ownership()

@@ -1,7 +1,7 @@
 /** Shared test helpers: shorthand constructors and random generators for entries and rings. */
 import { compressSnappy } from '@hearsay/encoding'
 import type { UnixMs } from '@hearsay/kv/contract'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeRing } from '../src/instances/decode.ts'
 import {
   InstanceDesc,

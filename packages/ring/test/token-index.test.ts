@@ -1,5 +1,5 @@
 // Checks that a new or updated token index locates keys for any token distribution.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { indexTokens, reindexTokens, type TokenIndex } from '../src/instances/token-index.ts'
 
@@ -29,8 +29,8 @@ function expectRight(index: TokenIndex, tokens: Uint32Array, keys: readonly numb
 }
 
 describe('a token index', () => {
-  it('finds the first token above a key, wrapping around the ring', () => {
-    fc.assert(
+  it('finds the first token above a key, wrapping around the ring', async () => {
+    await fc.assert(
       fc.property(some, fc.array(token, { maxLength: 60 }), (all, keys) => {
         const tokens = sorted(all)
         expectRight(indexTokens(tokens), tokens, keys)
@@ -38,8 +38,8 @@ describe('a token index', () => {
     )
   })
 
-  it('finds the first token above a key after repeated updates', () => {
-    fc.assert(
+  it('finds the first token above a key after repeated updates', async () => {
+    await fc.assert(
       fc.property(some, fc.array(some, { minLength: 1, maxLength: 4 }), fc.array(token), (first, changes, keys) => {
         let tokens = sorted(first)
         let index = indexTokens(tokens)

@@ -1,7 +1,7 @@
 // Checks an instance's replica key ranges against a lookup of each key.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { RingDesc } from '../src/instances/ring-desc.ts'
 import { rangesInclude } from '../src/lookup/key-ranges.ts'
@@ -46,8 +46,8 @@ describe('token ranges', () => {
     expect(rangesOf(two(a, b), 'B')).toEqual(ofB)
   })
 
-  it('contain exactly the keys that the instance replicates, for any replication factor', () => {
-    fc.assert(
+  it('contain exactly the keys that the instance replicates, for any replication factor', async () => {
+    await fc.assert(
       fc.property(anyRing, fc.integer({ min: 1, max: 4 }), fc.boolean(), (desc, replicationFactor, zoneAwareness) => {
         const strategy = { supportsExpansion: false, needed: () => 0 }
         const serving = desc.with(

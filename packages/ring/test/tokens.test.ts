@@ -1,6 +1,6 @@
 // Checks that generated tokens are unique and unused, and that spread-minimizing tokens match dskit's.
 import { createHash } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { RingError } from '../src/errors.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
@@ -12,10 +12,10 @@ import { I, ring } from './rings.ts'
 const none = { has: () => false }
 
 describe('random tokens', () => {
-  it('have the requested count, and are sorted, distinct and unused', () => {
-    fc.assert(
+  it('have the requested count, and are sorted, distinct and unused', async () => {
+    await fc.assert(
       fc.property(
-        fc.infiniteStream(fc.integer({ min: 0, max: 50 })),
+        fc.iterator(fc.integer({ min: 0, max: 50 }), { minLength: Number.POSITIVE_INFINITY }),
         fc.integer({ min: -1, max: 9 }),
         (draws, count) => {
           const taken = new Set([1, 2, 3])
@@ -129,8 +129,8 @@ describe('32-bit FNV-1a', () => {
     expect(fnv1a32(text)).toBe(hash)
   })
 
-  it('hashes the UTF-8 bytes of a string', () => {
-    fc.assert(
+  it('hashes the UTF-8 bytes of a string', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), (text) => {
         expect(fnv1a32(text)).toBe(fnv1a32Bytes(Buffer.from(text, 'utf8')))
       }),
@@ -169,11 +169,11 @@ describe('merging lists of tokens', () => {
 })
 
 describe('sorting tokens', () => {
-  it('is stable and keeps each token with its owner', () => {
+  it('is stable and keeps each token with its owner', async () => {
     const some = fc.array(
       fc.oneof(fc.constantFrom(0, 1, 2047, 2048, 2 ** 22, 2 ** 32 - 1), fc.integer({ min: 0, max: 2 ** 32 - 1 })),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(some, (list) => {
         const tokens = Uint32Array.from(list)
         const owners = Uint32Array.from(list, (_, index) => index)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Fifo, MAX_WAITING_EVENTS } from '../src/events.ts'
 import { EventStream } from '../src/index.ts'
@@ -81,8 +81,8 @@ describe('EventStream', () => {
   })
 })
 
-it('Fifo behaves like an array with push and shift', () => {
-  fc.assert(
+it('Fifo behaves like an array with push and shift', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom('push', 'push', 'shift'), { maxLength: 300 }), (steps) => {
       const queue = new Fifo<number>()
       const array: number[] = []

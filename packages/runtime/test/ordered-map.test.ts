@@ -1,10 +1,10 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { OrderedMap } from '../src/ordered-map.ts'
 
-it('OrderedMap behaves like a Map in which each key is deleted before it is set', () => {
+it('OrderedMap behaves like a Map in which each key is deleted before it is set', async () => {
   const step = fc.record({ key: fc.integer({ min: 0, max: 9 }), value: fc.option(fc.integer(), { nil: undefined }) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 100 }), (steps) => {
       const [map, plain] = [new OrderedMap<number, number>(), new Map<number, number>()]
       for (const { key, value } of steps) {

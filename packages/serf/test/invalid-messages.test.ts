@@ -1,7 +1,7 @@
 // Goal: invalid and corrupted messages are rejected with a reason, at a bounded cost.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { MAX_VALUES } from '../src/limits.ts'
 import { decodeMessage } from '../src/messages.ts'
@@ -38,13 +38,13 @@ describe('invalid Serf input', () => {
         expect(decodeMessage(bytes.subarray(0, length)).ok).toBe(false)
   })
 
-  it('never makes the decoder throw', () => {
+  it('never makes the decoder throw', async () => {
     const damaged = fc.tuple(fc.constantFrom(...lines), fc.nat(), fc.nat(255)).map(([{ id }, at, value]) => {
       const bytes = recorded(id).bytes.slice()
       bytes[at % bytes.length] = value
       return bytes
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(damaged, fc.uint8Array({ maxLength: 64 })), (bytes) => {
         decodeMessage(bytes)
         decodeTags(bytes)

@@ -1,13 +1,13 @@
 // Goal: a snapshot restores to an equal value of the same types. Method: round trips, judged by node:assert.
 import { isDeepStrictEqual } from 'node:util'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { decodeSnapshot, encodeSnapshot } from '../src/copies/snapshots.ts'
 
 const moved = <T>(value: T): T => decodeSnapshot(encodeSnapshot(value)) as T
 
-it('a snapshot preserves arbitrary data', () => {
+it('a snapshot preserves arbitrary data', async () => {
   const values = [
     fc.double(),
     fc.bigInt(),
@@ -18,7 +18,7 @@ it('a snapshot preserves arbitrary data', () => {
     fc.constantFrom(undefined, null, true, '\udc00', Buffer.of(1)),
   ]
   const data = fc.anything({ values, withMap: true, withSet: true, withSparseArray: true, withNullPrototype: true })
-  fc.assert(
+  await fc.assert(
     fc.property(data, (value) => void expect(isDeepStrictEqual(moved(value), value)).toBe(true)),
     { numRuns: runs(500) },
   )

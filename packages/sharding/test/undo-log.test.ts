@@ -1,7 +1,7 @@
 // Goal: an undo log restores any data exactly. Method: random edits of random values.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { encodeSnapshot } from '../src/copies/snapshots.ts'
 import { UndoLog } from '../src/copies/undo-log.ts'
@@ -29,7 +29,7 @@ function edit(state: object, [at, how, given]: [number, number, unknown]): void 
   else Reflect.set(object, how === 1 ? (Object.keys(object)[0] ?? 0) : 9, value)
 }
 
-it('an undo log returns a state to its latest update', () => {
+it('an undo log returns a state to its latest update', async () => {
   const property = fc.property(anything, fc.array(fc.tuple(edits, edits), { maxLength: 4 }), (value, rounds) => {
     const state = { value: structuredClone(value), bytes: Uint8Array.of(1, 2) }
     const log = new UndoLog(state)
@@ -42,7 +42,7 @@ it('an undo log returns a state to its latest update', () => {
       expect(encodeSnapshot(state)).toEqual(before)
     }
   })
-  fc.assert(property, { numRuns: runs(300) })
+  await fc.assert(property, { numRuns: runs(300) })
 })
 
 it('an undo log is replaced before it keeps many removed objects alive', () => {
@@ -67,7 +67,7 @@ it.each<[string, (object: object) => unknown]>([
   ['a getter', redefine({ get: () => 1 })],
   ['a getter that throws', redefine({ get: () => JSON.parse('') })],
   ['a read-only length', (object) => Reflect.defineProperty(object, 'length', { writable: false })],
-])('an undo log reverses edits that are followed by %s', (_, lock) => {
+])('an undo log reverses edits that are followed by %s', async (_, lock) => {
   const descriptorsOf = (state: object) =>
     objectsOf(state).map((object) => [Object.isExtensible(object), Object.getOwnPropertyDescriptors(object)])
   const property = fc.property(anything, edits, fc.nat(), (value, undone, at) => {
@@ -81,7 +81,7 @@ it.each<[string, (object: object) => unknown]>([
     expect(encodeSnapshot(restored)).toEqual(encodeSnapshot(create()))
     expect(descriptorsOf(restored)).toEqual(descriptorsOf(create()))
   })
-  fc.assert(property, { numRuns: runs(40) })
+  await fc.assert(property, { numRuns: runs(40) })
 })
 
 it('an undo log restores transferred bytes, and keeps earlier getters, locks and shared references', () => {

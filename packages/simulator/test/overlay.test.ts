@@ -7,7 +7,7 @@ import { hashEndpoint, mixed } from '@hearsay/membership/internal'
 import { runs } from '@hearsay/vitest-config/runs'
 import { formatAddress, type NodeState, type NodeStates } from '@hearsay/wire'
 import { defaultVersions } from '@hearsay/wire/internal'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Cards, Chunk, State } from '../src/overlay/storage.ts'
 import { type Base, OverlayTable } from '../src/overlay/table.ts'
@@ -183,8 +183,8 @@ function act({ table, model }: Pair, what: number, number: number, host: number,
 }
 
 describe('OverlayTable, the copy-on-write member table', () => {
-  it('behaves like a plain table under random operations on it and on other tables', () => {
-    fc.assert(
+  it('behaves like a plain table under random operations on it and on other tables', async () => {
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 60 }), (operations) => {
         const all = pairs()
         const taken: { readonly states: NodeStates; readonly expected: NodeState[] }[] = []
@@ -204,8 +204,8 @@ describe('OverlayTable, the copy-on-write member table', () => {
     )
   })
 
-  it('yields exactly the push/pull entries that could change it', () => {
-    fc.assert(
+  it('yields exactly the push/pull entries that could change it', async () => {
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 80 }), (operations) => {
         const all = pairs()
         for (const [which, what, number, host, value] of operations) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Cluster } from '../src/cluster.ts'
 import type { ClusterOptions } from '../src/cluster-options.ts'
@@ -12,8 +12,8 @@ const hashOf = (numbers: readonly number[]): string => {
 }
 
 describe('a trace', () => {
-  it('changes with any change of a number or of the order', () => {
-    fc.assert(
+  it('changes with any change of a number or of the order', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer(), { minLength: 1, maxLength: 30 }), fc.nat(), fc.integer(), (all, at, other) => {
         const changed = [...all]
         changed[at % all.length] = other

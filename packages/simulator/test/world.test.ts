@@ -1,11 +1,11 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { SimulatorError } from '../src/errors.ts'
 import { World } from '../src/world.ts'
 
 describe('World, the virtual-time scheduler', () => {
-  it('runs events by time, and simultaneous events in scheduling order', () => {
-    fc.assert(
+  it('runs events by time, and simultaneous events in scheduling order', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(fc.nat(50), fc.boolean()), { maxLength: 200 }), (asked) => {
         const world = new World()
         const done: number[] = []
@@ -25,9 +25,9 @@ describe('World, the virtual-time scheduler', () => {
     )
   })
 
-  it('keeps the order when events are scheduled and cancelled during a run', () => {
-    fc.assert(
-      fc.property(fc.infiniteStream(fc.nat(30)), (draws) => {
+  it('keeps the order when events are scheduled and cancelled during a run', async () => {
+    await fc.assert(
+      fc.property(fc.iterator(fc.nat(30), { minLength: Number.POSITIVE_INFINITY }), (draws) => {
         const next = (): number => draws.next().value as number
         const world = new World()
         const times: number[] = []

@@ -2,7 +2,7 @@
 // and mutated bytes.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { PacketType } from 'socket.io-parser'
 import { expect, it } from 'vitest'
 import { BodyWriter, decode, decodePacket, encode, encodePacket } from '../src/codec.ts'
@@ -13,8 +13,8 @@ const target = (...rooms: string[]) => ({
   options: { rooms: new Set(rooms), except: new Set(['é']), flags: { volatile: true } },
 })
 
-it('the codec round-trips the same values as JSON', () => {
-  fc.assert(
+it('the codec round-trips the same values as JSON', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.jsonValue(), { maxLength: 4 }), (values) => {
       expect(decode(encode(values))).toEqual([{ kind: 'values', values: JSON.parse(JSON.stringify(values)) }])
     }),
@@ -58,9 +58,9 @@ it('the codec rejects every truncated message', () => {
   for (let length = 1; length < bytes.length; length++) expect(() => decode(bytes.subarray(0, length))).toThrow(Error)
 })
 
-it('decoding arbitrary bytes returns an array or throws an error', () => {
+it('decoding arbitrary bytes returns an array or throws an error', async () => {
   const bytes = mixed()
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(bytes.length - 1), fc.nat(255), (at, byte) => {
       const changed = Buffer.from(bytes)
       changed[at] = byte

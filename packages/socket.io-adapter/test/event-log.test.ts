@@ -2,7 +2,7 @@
 // the events of several senders in different orders, and the result is compared with a set difference.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { DeliveryOrder, updateOf } from '../src/recovery/delivery-order.ts'
 import { EventLog, type LoggedEvent, MAX_REMEMBERED_SENDERS } from '../src/recovery/event-log.ts'
@@ -27,8 +27,8 @@ const twoOrders = fc
   .array(fc.constantFrom('a', 'b', 'c'), { minLength: 1, maxLength: 30, size: 'max' })
   .chain((senders) => fc.tuple(fc.constant(senders), fc.shuffledSubarray(senders, { minLength: senders.length })))
 
-it("the event log returns a client's missed events if it still has all of them, and undefined otherwise", () => {
-  fc.assert(
+it("the event log returns a client's missed events if it still has all of them, and undefined otherwise", async () => {
+  await fc.assert(
     fc.property(twoOrders, fc.nat(), fc.nat(), fc.integer({ min: 1, max: 40 }), ([one, two], at, cut, capacity) => {
       const [ofFirst, ofSecond] = [numbered(one), numbered(two)]
       const first = new EventLog(Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY)

@@ -1,14 +1,14 @@
 // Goal: values for a custom parser round-trip through JSON. Method: comparison with `structuredClone`.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { decodeValues, encodeValues } from '../src/codec.ts'
 import { fromTagged, MAX_VALUE_DEPTH, toTagged } from '../src/tagged-values.ts'
 
 const roundTrip = (value: unknown): unknown => fromTagged(decodeValues(encodeValues([toTagged(value)]))[0])
 
-it('tagged values round-trip like structuredClone', () => {
+it('tagged values round-trip like structuredClone', async () => {
   const values = fc.anything({ withBigInt: true, withDate: true, withMap: true, withSet: true, withTypedArray: true })
-  fc.assert(fc.property(values, (value) => void expect(roundTrip(value)).toEqual(structuredClone(value))))
+  await fc.assert(fc.property(values, (value) => void expect(roundTrip(value)).toEqual(structuredClone(value))))
 })
 
 it('tagged values keep only the viewed bytes of a typed array, and preserve special property names', () => {

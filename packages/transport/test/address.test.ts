@@ -1,12 +1,12 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { canonicalIp, formatAddress, parseAddress } from '../src/transport.ts'
 
 describe('addresses', () => {
-  it('round-trip through parsing and formatting', () => {
+  it('round-trip through parsing and formatting', async () => {
     expect(parseAddress('10.0.0.1:7946')).toEqual({ ip: '10.0.0.1', port: 7946, family: 4 })
     expect(parseAddress('[2001:db8::1]:7946')).toEqual({ ip: '2001:db8::1', port: 7946, family: 6 })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.ipV4(), fc.ipV6()), fc.integer({ min: 0, max: 65535 }), (ip, port) => {
         const canonical = canonicalIp(ip)!
         const text = formatAddress(canonical, port)
@@ -24,7 +24,7 @@ describe('addresses', () => {
     expect(parseAddress('[::ffff:10.0.0.7]:1')).toEqual({ ip: '10.0.0.7', port: 1, family: 4 })
   })
 
-  it('are rejected if they are malformed', () => {
+  it('are rejected if they are malformed', async () => {
     for (const text of [
       '',
       ':1',
@@ -38,7 +38,7 @@ describe('addresses', () => {
       expect(parseAddress(text)).toBeUndefined()
     for (const text of ['2001:db8::1:7946', '[2001:db8::1]', '[10.0.0.1]:1', 'localhost:1', `[${'1:'.repeat(100)}1]:1`])
       expect(parseAddress(text)).toBeUndefined()
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string(), (text) => {
         expect(() => parseAddress(text)).not.toThrow()
       }),

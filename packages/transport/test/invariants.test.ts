@@ -5,7 +5,7 @@ import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { type Deferred, deferred } from '@hearsay/runtime/internal'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { memoryNetwork, seededRandom } from '../src/memory-network.ts'
 import { AcceptBacklog } from '../src/sockets/accept-backlog.ts'
@@ -50,7 +50,7 @@ class FakeSocket extends EventEmitter {
 it('WriterPool writes or drops each packet once, within its limits of queue, dials and writers', async () => {
   const steps = history('send', 'send', 'send', 'connect', 'finish', 'finish', 'wait')
   await fc.assert(
-    fc.asyncProperty(upTo(4), fc.option(upTo(4), { nil: undefined, freq: 2 }), steps, async (writers, dials, steps) => {
+    fc.property(upTo(4), fc.option(upTo(4), { nil: undefined, freq: 2 }), steps, async (writers, dials, steps) => {
       const clock = new VirtualClock()
       const waiting = new Map<Uint8Array, { to: string; deadline: number }>()
       const slow = new Set<string>()
@@ -116,9 +116,9 @@ it('WriterPool writes or drops each packet once, within its limits of queue, dia
   )
 })
 
-it('DatagramSender writes gossip in order, and drops a packet exactly when a limit of its queue is reached', () => {
+it('DatagramSender writes gossip in order, and drops a packet exactly when a limit of its queue is reached', async () => {
   const limits = { maxWaitingPackets: 4, maxWaitingPacketsPerPeer: 2, maxWaitingBytes: 16, maxQueuedProbes: 2 }
-  fc.assert(
+  await fc.assert(
     fc.property(history('gossip', 'gossip', 'gossip', 'gossip', 'probe', 'settle', 'settle', 'close'), (steps) => {
       const callbacks: ((error: null) => void)[] = []
       const written: Uint8Array[] = []
@@ -161,7 +161,7 @@ it('DatagramSender writes gossip in order, and drops a packet exactly when a lim
 
 it('DialBudget starts waiting dials in order as slots become free, and keeps no timer or listener of others', async () => {
   await fc.assert(
-    fc.asyncProperty(history('dial', 'dial', 'dial', 'succeed', 'fail', 'abort', 'wait'), async (steps) => {
+    fc.property(history('dial', 'dial', 'dial', 'succeed', 'fail', 'abort', 'wait'), async (steps) => {
       const clock = new VirtualClock()
       const budget = new DialBudget(clock.schedule)
       const to = peerOf(0)
@@ -207,7 +207,7 @@ it('DialBudget starts waiting dials in order as slots become free, and keeps no 
 
 it('Counters counts every drop, and reports the first 1,024 of each burst in order', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.constantFrom(0, 1, 2, 1023, 1024, 1025), { maxLength: 4 }), async (bursts) => {
+    fc.property(fc.array(fc.constantFrom(0, 1, 2, 1023, 1024, 1025), { maxLength: 4 }), async (bursts) => {
       const [counters, seen] = [new Counters(), new Recorder()]
       counters.reportTo(seen)
       for (const burst of bursts) {
@@ -224,8 +224,8 @@ it('Counters counts every drop, and reports the first 1,024 of each burst in ord
   )
 })
 
-it('AcceptBacklog exists exactly after a full turn, and has one timer while it watches and none otherwise', () => {
-  fc.assert(
+it('AcceptBacklog exists exactly after a full turn, and has one timer while it watches and none otherwise', async () => {
+  await fc.assert(
     fc.property(upTo(3), history('accept', 'accept', 'turn'), (capacity, steps) => {
       const timers: (() => void)[] = []
       const backlog = new AcceptBacklog({
@@ -259,7 +259,7 @@ it('AcceptBacklog exists exactly after a full turn, and has one timer while it w
 
 it('InboundConnections evicts exactly above its limit, and takes the oldest connection of a busiest host', async () => {
   await fc.assert(
-    fc.asyncProperty(upTo(5), history('add', 'add', 'add', 'close', 'remove'), async (limit, steps) => {
+    fc.property(upTo(5), history('add', 'add', 'add', 'close', 'remove'), async (limit, steps) => {
       const inbound = new InboundConnections(limit)
       const all: [Socket, string][] = []
       const open = new Map<Socket, string>()
@@ -292,7 +292,7 @@ it('InboundConnections evicts exactly above its limit, and takes the oldest conn
 
 it("Connections counts each socket's bytes once, and destroyAll resolves when the last one has closed", async () => {
   await fc.assert(
-    fc.asyncProperty(history('track', 'transfer', 'transfer', 'close'), async (steps) => {
+    fc.property(history('track', 'transfer', 'transfer', 'close'), async (steps) => {
       const connections = new Connections()
       const open: FakeSocket[] = []
       let [read, written] = [0, 0]
@@ -325,11 +325,11 @@ it("Connections counts each socket's bytes once, and destroyAll resolves when th
   )
 })
 
-it('PacketReader ends each packet once, and drops the largest exactly when the memory limit is exceeded', () => {
+it('PacketReader ends each packet once, and drops the largest exactly when the memory limit is exceeded', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   onTestFinished(() => void vi.useRealTimers())
   const timeouts = { firstByteTimeoutMs: 10, idleTimeoutMs: 10, totalTimeoutMs: 10 }
-  fc.assert(
+  await fc.assert(
     fc.property(history('accept', 'accept', 'data', 'data', 'data', 'data', 'end', 'close', 'wait'), (steps) => {
       vi.clearAllTimers()
       const reader = new PacketReader({ maxPacketBytes: 1000, maxUnfinishedBytes: 2000, ...timeouts })
@@ -385,7 +385,7 @@ function expectOrderlyEvents(received: RecordedStream, written: string): void {
 it('SocketStream delivers data in order, at most one end and one close, whenever receive is called', async () => {
   const steps = fc.array(fc.constantFrom('data', 'data', 'peer ends', 'end', 'receive', 'turn', 'destroy', 'reset'))
   await fc.assert(
-    fc.asyncProperty(steps, async (actions) => {
+    fc.property(steps, async (actions) => {
       const socket = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() }).pause()
       const stream = new SocketStream(socket as Socket, peerOf(0), new Counters())
       let received: RecordedStream | undefined
@@ -414,7 +414,7 @@ it('SocketStream delivers data in order, at most one end and one close, whenever
 it('MemoryStream delivers data in order, at most one end and one close, across cuts and varying delays', async () => {
   const steps = history('write', 'write', 'write', 'write', 'wait', 'wait', 'cut', 'heal', 'receive', 'stop')
   await fc.assert(
-    fc.asyncProperty(fc.integer(), steps, async (seed, steps) => {
+    fc.property(fc.integer(), steps, async (seed, steps) => {
       const [clock, random] = [new VirtualClock(), seededRandom(seed)]
       const network = memoryNetwork({ schedule: clock.schedule, delayMs: () => 5 * random() })
       const [near, far] = [new Recorder(), new Recorder()]
@@ -452,7 +452,7 @@ it('MemoryStream delivers data in order, at most one end and one close, across c
 it('a memory network and its transports account for every packet and byte, under loss, cuts and closes', async () => {
   const steps = history('listen', 'listen', 'send', 'send', 'send', 'send', 'send', 'wait', 'cut', 'heal', 'close')
   await fc.assert(
-    fc.asyncProperty(fc.integer(), steps, async (seed, steps) => {
+    fc.property(fc.integer(), steps, async (seed, steps) => {
       const clock = new VirtualClock()
       const faults = { delayMs: 3, loss: 0.2, duplicate: 0.3, reorder: 0.3 }
       const network = memoryNetwork({ schedule: clock.schedule, random: seededRandom(seed), ...faults })
@@ -484,38 +484,35 @@ it('a memory network and its transports account for every packet and byte, under
 
 it('SocketTransport opens at most once, never after close, and drops exactly the packets sent while not open', async () => {
   await fc.assert(
-    fc.asyncProperty(
-      fc.array(fc.constantFrom('listen', 'send', 'send', 'settle', 'settle', 'close')),
-      async (actions) => {
-        const transport = udpTcpTransport({ bindAddress: '127.0.0.1', bindPort: 0 })
-        const calls: Promise<unknown>[] = []
-        const opened: { bound: string; wasClosed: boolean }[] = []
-        const expected = { sent: 0, dropped: 0 }
-        let isClosed = false
-        for (const action of [...actions, 'close', 'settle', 'send']) {
-          if (action === 'listen') {
-            const listening = transport.listen(new Recorder())
-            calls.push(listening.then(({ bound }) => opened.push({ bound, wasClosed: isClosed })).catch(() => {}))
-          } else if (action === 'close') {
-            isClosed = true
-            calls.push(transport.close())
-          } else if (action === 'settle') await Promise.all(calls)
-          else {
-            expected[opened.length > 0 && !isClosed ? 'sent' : 'dropped']++
-            transport.send(opened[0]?.bound ?? '127.0.0.1:0', Uint8Array.of(1), 'probe')
-          }
+    fc.property(fc.array(fc.constantFrom('listen', 'send', 'send', 'settle', 'settle', 'close')), async (actions) => {
+      const transport = udpTcpTransport({ bindAddress: '127.0.0.1', bindPort: 0 })
+      const calls: Promise<unknown>[] = []
+      const opened: { bound: string; wasClosed: boolean }[] = []
+      const expected = { sent: 0, dropped: 0 }
+      let isClosed = false
+      for (const action of [...actions, 'close', 'settle', 'send']) {
+        if (action === 'listen') {
+          const listening = transport.listen(new Recorder())
+          calls.push(listening.then(({ bound }) => opened.push({ bound, wasClosed: isClosed })).catch(() => {}))
+        } else if (action === 'close') {
+          isClosed = true
+          calls.push(transport.close())
+        } else if (action === 'settle') await Promise.all(calls)
+        else {
+          expected[opened.length > 0 && !isClosed ? 'sent' : 'dropped']++
+          transport.send(opened[0]?.bound ?? '127.0.0.1:0', Uint8Array.of(1), 'probe')
         }
-        const { packetsSent, drops } = transport.stats()
-        expect({ sent: packetsSent, dropped: drops.closed }).toEqual(expected)
-        expect(opened.map(({ wasClosed }) => wasClosed).join()).toMatch(/^(false)?$/)
-      },
-    ),
+      }
+      const { packetsSent, drops } = transport.stats()
+      expect({ sent: packetsSent, dropped: drops.closed }).toEqual(expected)
+      expect(opened.map(({ wasClosed }) => wasClosed).join()).toMatch(/^(false)?$/)
+    }),
     few,
   )
 })
 
-it('TicketGate forwards writes in order, and holds back only those since its last write while released', () => {
-  fc.assert(
+it('TicketGate forwards writes in order, and holds back only those since its last write while released', async () => {
+  await fc.assert(
     fc.property(history('write', 'write', 'hold', 'release'), (steps) => {
       let [written, due, forwarded] = ['', '', '']
       let isHolding = false

@@ -1,6 +1,6 @@
 // The frame of dskit's packets, compared with one that was recorded from Go.
 import { createHash } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodePacketFrame, encodePacketFrame, portableMd5 } from '../src/sockets/dskit-packets.ts'
 import { v5 } from './recorded-packet.ts'
@@ -16,9 +16,9 @@ describe('a dskit packet frame', () => {
     expect(decodePacketFrame(v5)).toEqual({ ok: true, from: '10.0.0.7:7946', payload: new Uint8Array(payload) })
   })
 
-  it('round-trips any payload with IPv4 and IPv6 addresses', () => {
+  it('round-trips any payload with IPv4 and IPv6 addresses', async () => {
     const address = fc.constantFrom('10.0.0.7:7946', '[2001:db8::1]:7946', '255.255.255.255:65535')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), address, (bytes, advertised) => {
         const frame = decodePacketFrame(encodePacketFrame(advertised, bytes))
         expect(frame).toEqual({ ok: true, from: advertised, payload: bytes })
@@ -55,8 +55,8 @@ describe('a dskit packet frame', () => {
     })
   })
 
-  it('is decoded without throwing for arbitrary input', () => {
-    fc.assert(
+  it('is decoded without throwing for arbitrary input', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         bytes[0] = 1
         expect(typeof decodePacketFrame(bytes).ok).toBe('boolean')
@@ -72,12 +72,12 @@ describe('the portable MD5 fallback', () => {
     expect(hex(portableMd5(ascii('message digest')))).toBe('f96b697d7cb7938d525a2f31aaf161d0')
   })
 
-  it('matches OpenSSL for arbitrary input around every block boundary', () => {
+  it('matches OpenSSL for arbitrary input around every block boundary', async () => {
     for (let length = 0; length < 200; length++) {
       const bytes = Uint8Array.from({ length }, (_, i) => i * 7 + length)
       expect(hex(portableMd5(bytes))).toBe(createHash('md5').update(bytes).digest('hex'))
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 1000 }), (bytes) => {
         expect(hex(portableMd5(bytes))).toBe(createHash('md5').update(bytes).digest('hex'))
       }),

@@ -2,7 +2,7 @@
 // Method: random histories on loopback.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { Guard } from '../src/contract-kit.ts'
 import { tcpTransport } from '../src/sockets/dskit-tcp.ts'
@@ -13,8 +13,8 @@ const history = <const Action>(...actions: Action[]) => fc.array(fc.constantFrom
 const few = { numRuns: runs(15) }
 const loopback = { bindAddress: '127.0.0.1', bindPort: 0 }
 
-it('Guard keeps the first call of a handler from inside a method', () => {
-  fc.assert(
+it('Guard keeps the first call of a handler from inside a method', async () => {
+  await fc.assert(
     fc.property(history('inside', 'outside', 'outside', 'throw'), (actions) => {
       const guard = new Guard()
       for (const [index, action] of actions.entries()) {
@@ -32,7 +32,7 @@ it('Guard keeps the first call of a handler from inside a method', () => {
 
 it("dskit's transport counts each packet in both sets of counters, and no connection is open after close", async () => {
   await fc.assert(
-    fc.asyncProperty(history('gossip', 'probe', 'invalid'), async (actions) => {
+    fc.property(history('gossip', 'probe', 'invalid'), async (actions) => {
       const transport = tcpTransport(loopback)
       const seen = new Recorder()
       const { bound } = await transport.listen(seen)
@@ -54,7 +54,7 @@ it("dskit's transport counts each packet in both sets of counters, and no connec
 
 it('the UDP transport sends to exactly the address family that it has bound', async () => {
   await fc.assert(
-    fc.asyncProperty(history('127.0.0.1', '[::ffff:127.0.0.1]', '[::1]'), async (hosts) => {
+    fc.property(history('127.0.0.1', '[::ffff:127.0.0.1]', '[::1]'), async (hosts) => {
       const transport = udpTcpTransport(loopback)
       const port = (await transport.listen(new Recorder())).bound.split(':')[1]
       for (const host of hosts) transport.send(`${host}:${port}`, Uint8Array.of(1), 'probe')

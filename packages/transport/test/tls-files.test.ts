@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import nodeTls, { connect } from 'node:tls'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { tcpTransport } from '../src/sockets/dskit-tcp.ts'
 import { TlsIdentity } from '../src/sockets/tls.ts'
@@ -242,8 +242,8 @@ function damage(pem: string): string {
   return pem.replace(/^(-----BEGIN [A-Z ]+-----\n).{20}/, '$1AAAAAAAAAAAAAAAAAAAA')
 }
 
-it('TlsIdentity keeps the last valid files, and counts each change that it sees once, as a reload or an error', () => {
-  fc.assert(
+it('TlsIdentity keeps the last valid files, and counts each change that it sees once, as a reload or an error', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom('valid', 'broken', 'use', 'use')), (actions) => {
       let reported = 0
       const options = files(first)

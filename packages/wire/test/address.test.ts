@@ -1,7 +1,7 @@
 import { isIP } from 'node:net'
 import { fromHex, toHex } from '@hearsay/encoding'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { canonicalIp, formatAddress, isAddressText, mappedIp, parseAddress, parseIp } from '../src/address.ts'
 
@@ -24,7 +24,7 @@ describe('an address', () => {
     expect(parsed && [toHex(parsed.ip), parsed.port]).toEqual([hex, 7946])
   })
 
-  it('matches only its exact formatted string', () => {
+  it('matches only its exact formatted string', async () => {
     const ips = fc.oneof(...[4, 16].map((length) => fc.uint8Array({ minLength: length, maxLength: length })))
     const ports = fc.oneof(fc.nat(65_535), fc.constantFrom(0, 9, 10, 99, 100, 9999, 10_000))
     // Near misses: an added, removed or changed digit, or a different port.
@@ -38,7 +38,7 @@ describe('an address', () => {
       (text: string) => text.replace('.', ':'),
       (text: string) => text.replace(':', ''),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(ips, ports, changes, (ip, port, change) => {
         const text = change(formatAddress(ip, port))
         expect(isAddressText(text, ip, port)).toBe(text === formatAddress(ip, port))
@@ -105,9 +105,9 @@ describe('an address', () => {
     expect(parseAddress('?0a0001:7946')).toBeUndefined()
   })
 
-  it('is accepted exactly when Node.js accepts it', () => {
+  it('is accepted exactly when Node.js accepts it', async () => {
     const piece = fc.constantFrom('1', 'ab', '::', ':', '0', 'ffff', '1.2.3.4', '12345')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 16 }), (pieces) => {
         const host = pieces.join('')
         expect(parseAddress(`[${host}]:1`) !== undefined, host).toBe(isIP(host) === 6)
@@ -116,9 +116,9 @@ describe('an address', () => {
     )
   })
 
-  it('round-trips for arbitrary bytes, in a format that Node.js accepts', () => {
+  it('round-trips for arbitrary bytes, in a format that Node.js accepts', async () => {
     const group = fc.oneof(fc.constant(0), fc.integer({ min: 0, max: 0xffff }))
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(group, { minLength: 8, maxLength: 8 }),
         fc.integer({ min: 0, max: 65_535 }),

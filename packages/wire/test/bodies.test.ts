@@ -1,7 +1,7 @@
 // Property tests: every message body round-trips, and truncated or corrupt bodies are handled safely.
 import { ByteReader, ByteWriter, DecodeError, toHex } from '@hearsay/encoding'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   ack,
@@ -76,8 +76,8 @@ const plain = (body: object): unknown =>
   )
 
 describe.each(codecs)('the body of %s', (_name, codec, bodies) => {
-  it('has the predicted size and round-trips, consuming exactly its own bytes', () => {
-    fc.assert(
+  it('has the predicted size and round-trips, consuming exactly its own bytes', async () => {
+    await fc.assert(
       fc.property(bodies, fc.uint8Array({ maxLength: 9 }), (body, tail) => {
         const bytes = write(codec, body)
         expect(codec.size(body)).toBe(bytes.length)
@@ -89,8 +89,8 @@ describe.each(codecs)('the body of %s', (_name, codec, bodies) => {
     )
   })
 
-  it('is reported as truncated when cut at any offset', () => {
-    fc.assert(
+  it('is reported as truncated when cut at any offset', async () => {
+    await fc.assert(
       fc.property(bodies, (body) => {
         const bytes = write(codec, body)
         for (let length = 0; length < Math.min(bytes.length, 400); length++)
@@ -103,8 +103,8 @@ describe.each(codecs)('the body of %s', (_name, codec, bodies) => {
     )
   })
 
-  it('is rejected when corrupt, or decodes to a body with a stable canonical encoding', () => {
-    fc.assert(
+  it('is rejected when corrupt, or decodes to a body with a stable canonical encoding', async () => {
+    await fc.assert(
       fc.property(bodies, bodies, damage, (body, other, harm) => {
         reasonOf(() => {
           const reader = new ByteReader(harm(write(codec, body), write(codec, other)))

@@ -4,7 +4,7 @@
 import { encodeText, toHex } from '@hearsay/encoding'
 import { concatBytes } from '@hearsay/encoding/internal'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { compressMessage } from '../src/compression.ts'
 import type { Drop } from '../src/drop.ts'
@@ -232,8 +232,8 @@ function isShown(value: unknown, { value: text, bytes }: DumpEntry): boolean {
 }
 
 describe('a dump of a packet and its decoder agree', () => {
-  it('on validly encoded packets', () => {
-    fc.assert(
+  it('on validly encoded packets', async () => {
+    await fc.assert(
       fc.property(parts, packing, settings, (messages, options, given) => {
         const payload = encodePacket(
           messages.map((message) => new Part(message)),
@@ -248,11 +248,11 @@ describe('a dump of a packet and its decoder agree', () => {
     )
   })
 
-  it('on mutated plaintext, in every wrapper', () => {
+  it('on mutated plaintext, in every wrapper', async () => {
     const wrappers = fc.array(fc.constantFrom('lzw' as const, 'snappy' as const, 'compound' as const), {
       maxLength: 10,
     })
-    fc.assert(
+    await fc.assert(
       fc.property(parts, packing, mutations, wrappers, settings, (messages, options, list, around, given) => {
         const compression = options.compression as 'none'
         let payload = mutated(
@@ -270,8 +270,8 @@ describe('a dump of a packet and its decoder agree', () => {
     )
   })
 
-  it('on mutated datagrams', () => {
-    fc.assert(
+  it('on mutated datagrams', async () => {
+    await fc.assert(
       fc.property(parts, packing, mutations, settings, (messages, options, list, given) => {
         const payload = encodePacket(
           messages.map((message) => new Part(message)),
@@ -284,11 +284,11 @@ describe('a dump of a packet and its decoder agree', () => {
     )
   })
 
-  it('on arbitrary bytes', () => {
+  it('on arbitrary bytes', async () => {
     const bytes = fc
       .tuple(fc.constantFrom(0, 1, 2, 3, 4, 5, 7, 8, 9, 11, 12, 244), fc.uint8Array({ maxLength: 80 }))
       .map(([type, rest]) => concatBytes([Uint8Array.of(type), rest]))
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, settings, (datagram, given) => comparePackets(datagram, given)),
       { numRuns },
     )
@@ -331,8 +331,8 @@ describe('a dump of a stream and its reader agree', () => {
 
   const streams = fc.tuple(roles, fc.oneof(requests, replies), compressions, settings)
 
-  it('on validly encoded streams', () => {
-    fc.assert(
+  it('on validly encoded streams', async () => {
+    await fc.assert(
       fc.property(streams, ([role, message, compression, given]) => {
         const { label } = given
         const body = encodeStreamMessage(message, { compression, when: 'always', label, ...sealing(given) })
@@ -342,8 +342,8 @@ describe('a dump of a stream and its reader agree', () => {
     )
   })
 
-  it('on mutated streams', () => {
-    fc.assert(
+  it('on mutated streams', async () => {
+    await fc.assert(
       fc.property(streams, mutations, ([role, message, compression, given], list) => {
         const { label } = given
         const body = encodeStreamMessage(message, { compression, when: 'always', label, ...sealing(given) })
@@ -354,8 +354,8 @@ describe('a dump of a stream and its reader agree', () => {
     )
   })
 
-  it('on mutated messages inside a compression wrapper', () => {
-    fc.assert(
+  it('on mutated messages inside a compression wrapper', async () => {
+    await fc.assert(
       fc.property(streams, mutations, ([role, message, , given], list) => {
         const plain = encodeStreamMessage(message, { compression: 'none' })
         compareStreams(compressMessage(mutated(plain, list), 'lzw'), role, { ...given, label: '' })

@@ -3,7 +3,7 @@
 // `stream-properties.test.ts`.
 import { toHex } from '@hearsay/encoding'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { BodyOpener, BodySealer } from '../src/body-sequence.ts'
 import { DumpBuilder, MAX_DUMP_ENTRIES, MAX_DUMP_PROBLEMS } from '../src/dump/entries.ts'
@@ -16,11 +16,11 @@ import { compound, compressWrapper, lzwLiterals, nackMessage } from './samples.t
 
 const history = <Step>(step: fc.Arbitrary<Step>): fc.Arbitrary<Step[]> => fc.array(step, { maxLength: 30, size: 'max' })
 
-it('Keyring holds a bounded list of distinct keys, never empties, and is unchanged by a call that throws', () => {
+it('Keyring holds a bounded list of distinct keys, never empties, and is unchanged by a call that throws', async () => {
   // Key 0 has an invalid length.
   const keyOf = (id: number): Uint8Array => new Uint8Array(id === 0 ? 15 : 16).fill(id)
   const calls = fc.tuple(fc.constantFrom('add', 'use', 'remove', 'replace'), fc.nat(5), fc.array(fc.nat(5)))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(0, MAX_KEYS - 1, MAX_KEYS), history(calls), (initial, steps) => {
       let model = Array.from({ length: initial }, (_, index) => 100 + index)
       const keyring = new Keyring(model.map(keyOf))
@@ -47,7 +47,7 @@ it('Keyring holds a bounded list of distinct keys, never empties, and is unchang
   )
 })
 
-it('BodySealer counts its nonces, and BodyOpener agrees with openBody, whichever ciphers were prepared', () => {
+it('BodySealer counts its nonces, and BodyOpener agrees with openBody, whichever ciphers were prepared', async () => {
   const key = fc.constantFrom(...keys)
   const bodies = fc.record({
     key,
@@ -58,7 +58,7 @@ it('BodySealer counts its nonces, and BodyOpener agrees with openBody, whichever
     text: fc.uint8Array(),
   })
   const aad = Uint8Array.of(7)
-  fc.assert(
+  await fc.assert(
     fc.property(history(bodies), (steps) => {
       const [sealer, opener] = [new BodySealer(), new BodyOpener()]
       let previous: bigint | undefined
@@ -80,8 +80,8 @@ it('BodySealer counts its nonces, and BodyOpener agrees with openBody, whichever
   )
 })
 
-it('Part reports the length of its bytes, and encodes them once, whichever getter is read first', () => {
-  fc.assert(
+it('Part reports the length of its bytes, and encodes them once, whichever getter is read first', async () => {
+  await fc.assert(
     fc.property(packetMessages, (message) => {
       const [measured, encoded] = [new Part(message), new Part(message)]
       const { bytes } = encoded
@@ -91,7 +91,7 @@ it('Part reports the length of its bytes, and encodes them once, whichever gette
   )
 })
 
-it('decodePacket stays within its limits of results and decompressed bytes, for any nesting of wrappers', () => {
+it('decodePacket stays within its limits of results and decompressed bytes, for any nesting of wrappers', async () => {
   const { packet } = fc.letrec<{ packet: Uint8Array; compound: Uint8Array }>((tie) => ({
     packet: fc.oneof(
       { maxDepth: 3 },
@@ -102,7 +102,7 @@ it('decodePacket stays within its limits of results and decompressed bytes, for 
     ),
     compound: fc.array(tie('packet'), { minLength: 1, maxLength: 4 }).map((parts) => compound(...parts)),
   }))
-  fc.assert(
+  await fc.assert(
     fc.property(packet, fc.integer({ min: 1, max: 8 }), fc.nat(200), (bytes, maxMessages, maxDecompressedBytes) => {
       const { messages, drops, expandedBytes } = decodePacket(bytes, { maxMessages, maxDecompressedBytes })
       expect(messages.length + drops.length).toBeLessThanOrEqual(maxMessages)
@@ -114,9 +114,9 @@ it('decodePacket stays within its limits of results and decompressed bytes, for 
   )
 })
 
-it('StreamReader accounts for its input and its entries, limits the entries, and keeps its first result', () => {
+it('StreamReader accounts for its input and its entries, limits the entries, and keeps its first result', async () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 300 }), { minLength: 1 })
-  fc.assert(
+  await fc.assert(
     fc.property(requests, fc.uint8Array(), sizes, fc.nat(8), (message, tail, pieces, maxNodeStates) => {
       const encoded = encodeStreamMessage(message, { compression: 'none' })
       const bytes = join(encoded, tail)
@@ -143,10 +143,10 @@ it('StreamReader accounts for its input and its entries, limits the entries, and
   )
 })
 
-it('DumpBuilder lists or counts every entry and problem, and never repeats a layer name', () => {
+it('DumpBuilder lists or counts every entry and problem, and never repeats a layer name', async () => {
   const around = (limit: number): fc.Arbitrary<number> => fc.integer({ min: limit - 2, max: limit + 2 })
   const layers = history(fc.constantFrom('expanded', 'decrypted'))
-  fc.assert(
+  await fc.assert(
     fc.property(around(MAX_DUMP_ENTRIES), around(MAX_DUMP_PROBLEMS), layers, (entries, problems, names) => {
       const builder = new DumpBuilder('packet', new Uint8Array(0))
       const { dump } = builder

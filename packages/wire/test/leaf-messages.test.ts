@@ -1,7 +1,7 @@
 import { fromHex, toHex } from '@hearsay/encoding'
 import { runs } from '@hearsay/vitest-config/runs'
 import { decode } from '@msgpack/msgpack'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { PacketMessage } from '../src/messages.ts'
 import { decodePacket, Part } from '../src/packet.ts'
@@ -120,8 +120,8 @@ describe.each(vectors)('%s', (_name, message, hex) => {
 })
 
 describe('any message', () => {
-  it('has exactly the predicted size and round-trips', () => {
-    fc.assert(
+  it('has exactly the predicted size and round-trips', async () => {
+    await fc.assert(
       fc.property(packetMessages, (message) => {
         const part = new Part(message)
         // Read the size before encoding, so that it is calculated rather than measured.
@@ -138,8 +138,8 @@ describe('any message', () => {
     )
   })
 
-  it('can be decoded by another MessagePack library, with keys in ascending order', () => {
-    fc.assert(
+  it('can be decoded by another MessagePack library, with keys in ascending order', async () => {
+    await fc.assert(
       fc.property(packetMessages, (message) => {
         if (message.type === 'user') return
         const body = decode(new Part(message).bytes.subarray(1), { rawStrings: true }) as Record<string, unknown>
@@ -159,8 +159,8 @@ describe('any message', () => {
     )
   })
 
-  it('of random bytes is decoded or dropped without throwing', () => {
-    fc.assert(
+  it('of random bytes is decoded or dropped without throwing', async () => {
+    await fc.assert(
       fc.property(fc.constantFrom(0, 1, 2, 3, 4, 5, 7, 9, 11, 12), fc.uint8Array({ maxLength: 80 }), (type, body) => {
         decodePacket(Uint8Array.of(type, ...body))
         decodePacket(body)

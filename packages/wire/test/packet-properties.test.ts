@@ -1,7 +1,7 @@
 // Property tests of packet decoding with valid, truncated and corrupt input.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { DropReason } from '../src/drop.ts'
 import { checkLabel, labelHeader, readLabel } from '../src/label.ts'
@@ -29,8 +29,8 @@ function receive(datagram: Uint8Array, around: WireSettings): DecodedPacket {
 const hex = ({ messages }: DecodedPacket): string[] => messages.map(canonical)
 
 describe('a packet', () => {
-  it('delivers all messages in order with any combination of wrappers', () => {
-    fc.assert(
+  it('delivers all messages in order with any combination of wrappers', async () => {
+    await fc.assert(
       fc.property(packets, (packet) => {
         const received = receive(build(packet), packet[2])
         expect(received.drops).toEqual([])
@@ -40,8 +40,8 @@ describe('a packet', () => {
     )
   })
 
-  it('truncated at any offset yields a prefix of its messages and a drop reason', () => {
-    fc.assert(
+  it('truncated at any offset yields a prefix of its messages and a drop reason', async () => {
+    await fc.assert(
       fc.property(packets, (packet) => {
         const [messages, { compression, checksum }, around] = packet
         const sent = messages.map(canonical)
@@ -67,9 +67,9 @@ describe('a packet', () => {
     )
   })
 
-  it('that is corrupt is dropped, or yields messages with a stable canonical encoding', () => {
+  it('that is corrupt is dropped, or yields messages with a stable canonical encoding', async () => {
     const reasons = new Set<DropReason | 'none'>()
-    fc.assert(
+    await fc.assert(
       fc.property(packets, packets, damage, damage, (packet, other, harm, moreHarm) => {
         const around = packet[2]
         const outer = harm(build(packet), build(other))
@@ -100,8 +100,8 @@ describe('a packet', () => {
       expect([...reasons]).toContain(reason)
   })
 
-  it('of nested compound messages yields a number of results bounded by its size', () => {
-    fc.assert(
+  it('of nested compound messages yields a number of results bounded by its size', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.nat(4), (body, depth) => {
         let payload: Uint8Array = body
         for (let level = 0; level < depth; level++)
@@ -113,8 +113,8 @@ describe('a packet', () => {
     )
   })
 
-  it('that is corrupted after encryption yields no messages', () => {
-    fc.assert(
+  it('that is corrupted after encryption yields no messages', async () => {
+    await fc.assert(
       fc.property(packets, fc.nat(), fc.integer({ min: 1, max: 255 }), (packet, spot, mask) => {
         const around = packet[2]
         if (!around.encryption) return
@@ -134,8 +134,8 @@ describe('a label header', () => {
     .string({ unit: 'binary', minLength: 1, maxLength: 200 })
     .filter((label) => Buffer.byteLength(label) <= MAX_LABEL_BYTES)
 
-  it('is parsed ahead of any payload, and reports need-more when truncated', () => {
-    fc.assert(
+  it('is parsed ahead of any payload, and reports need-more when truncated', async () => {
+    await fc.assert(
       fc.property(labels, fc.uint8Array({ maxLength: 20 }), (label, rest) => {
         const header = labelHeader(label)
         const read = readLabel(join(header, rest))
@@ -148,8 +148,8 @@ describe('a label header', () => {
     )
   })
 
-  it('is accepted by its own cluster and by one that ignores labels, but by no other', () => {
-    fc.assert(
+  it('is accepted by its own cluster and by one that ignores labels, but by no other', async () => {
+    await fc.assert(
       fc.property(labels, labels, (label, other) => {
         const received = labelHeader(label).subarray(2)
         expect(checkLabel(received, label, 'strict')).toBeUndefined()
@@ -162,8 +162,8 @@ describe('a label header', () => {
     )
   })
 
-  it('parsed from arbitrary bytes yields a label, need-more or malformed', () => {
-    fc.assert(
+  it('parsed from arbitrary bytes yields a label, need-more or malformed', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         for (const input of [bytes, join(Uint8Array.of(244), bytes)]) {
           const read = readLabel(input)

@@ -1,6 +1,6 @@
 import { compressLzw, compressSnappy, fromHex, toHex } from '@hearsay/encoding'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { MAX_COMPOUND_PARTS, MAX_WRAPPER_DEPTH } from '../src/limits.ts'
 import { decodePacket, encodePacket, Part } from '../src/packet.ts'
@@ -110,8 +110,8 @@ describe('a compound message', () => {
 describe('a packet of arbitrary messages', () => {
   it.each(['none', 'lzw', 'snappy'] as const)(
     'round-trips in order with compression %s, with and without a checksum',
-    (compression) => {
-      fc.assert(
+    async (compression) => {
+      await fc.assert(
         fc.property(fc.array(packetMessages, { minLength: 1, maxLength: 6 }), fc.boolean(), (messages, checksum) => {
           const parts = messages.map((message) => new Part(message)).filter(({ sizeBytes }) => sizeBytes < 60_000)
           if (parts.length === 0) return

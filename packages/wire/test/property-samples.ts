@@ -1,6 +1,6 @@
 /** Input generators and mutations for this package's property tests. */
 import { decodeText, toHex } from '@hearsay/encoding'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Encryption, Keyring } from '../src/encryption.ts'
 import type { LabelMode } from '../src/label.ts'
 import type { NodeState, PacketMessage, StreamMessage } from '../src/messages.ts'

@@ -1,6 +1,6 @@
 /** Push/pull entries in canonical, unusual and damaged encodings. */
 import { ByteWriter, toHex } from '@hearsay/encoding'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { NodeState } from '../src/messages.ts'
 import { nodeState, pushPullHeader } from '../src/messages.ts'
 import { StreamReader } from '../src/stream.ts'

@@ -1,6 +1,6 @@
 // Compares the fast path with the schema-based codec on a thousand whole messages.
 import { ByteReader, DecodeError } from '@hearsay/encoding'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { NodeStates, PushPull } from '../src/messages.ts'
 import { nodeState, pushPullHeader } from '../src/messages.ts'
@@ -39,9 +39,9 @@ const messages = fc.oneof({ weight: 9, arbitrary: wholeMessages }, { weight: 1, 
 const pieceBytes = fc.constantFrom(1, 7, 64, 100_000)
 
 describe('the entries of a push/pull', () => {
-  it('decode to the same values as with the schema codec, or fail with the same reason and offset', () => {
+  it('decode to the same values as with the schema codec, or fail with the same reason and offset', async () => {
     const outcomes = { message: 0, truncated: 0, malformed: 0 } as Record<string, number>
-    fc.assert(
+    await fc.assert(
       fc.property(messages, pieceBytes, (bytes, size) => {
         const expected = plainly(bytes)
         const result = streamed(bytes, size)

@@ -1,7 +1,7 @@
 // Tests that the fast path for push/pull entries gives the same results as the schema-based codec.
 import { ByteReader, toHex } from '@hearsay/encoding'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { KnownNames, NodeState, NodeStates, PushPull } from '../src/messages.ts'
 import { nodeState } from '../src/messages.ts'
@@ -11,8 +11,8 @@ import { bySchema, damaged, entries, forms, message, streamed } from './push-pul
 import { versions } from './samples.ts'
 
 describe('a push/pull entry', () => {
-  it('is encoded identically by the fast path and the schema codec, within its estimated size', () => {
-    fc.assert(
+  it('is encoded identically by the fast path and the schema codec, within its estimated size', async () => {
+    await fc.assert(
       fc.property(entries, fc.nat(30), (node, start) => {
         const bytes = new Uint8Array(start + maxEntrySize(node))
         const end = putEntry(wordsOf(bytes), start, node)
@@ -22,8 +22,8 @@ describe('a push/pull entry', () => {
     )
   })
 
-  it('in canonical form is accepted by the fast path only once it is complete', () => {
-    fc.assert(
+  it('in canonical form is accepted by the fast path only once it is complete', async () => {
+    await fc.assert(
       fc.property(entries, fc.uint8Array({ maxLength: 3 }), (node, tail) => {
         const bytes = bySchema(node)
         const isUsual = node.state < 0x80
@@ -35,9 +35,9 @@ describe('a push/pull entry', () => {
     )
   })
 
-  it('that the fast path accepts decodes to the same value as with the schema codec, even after mutation', () => {
+  it('that the fast path accepts decodes to the same value as with the schema codec, even after mutation', async () => {
     let byHand = 0
-    fc.assert(
+    await fc.assert(
       fc.property(damaged, fc.option(versions, { nil: null }), (bytes, latest) => {
         const end = entryEnd(wordsOf(bytes), 0, bytes.length)
         if (end < 0) return
@@ -51,8 +51,8 @@ describe('a push/pull entry', () => {
     expect(byHand).toBeGreaterThan(500)
   })
 
-  it('reuses the versions object of the previous entry if the versions are equal', () => {
-    fc.assert(
+  it('reuses the versions object of the previous entry if the versions are equal', async () => {
+    await fc.assert(
       fc.property(nodeStates, versions, (node, latest) => {
         const { state, versions } = node
         const bytes = bySchema({ ...node, state: state % 4 })
@@ -73,8 +73,8 @@ function visited(nodes: NodeStates, known: KnownNames): NodeState[] {
 }
 
 describe('the entries of a push/pull', () => {
-  it('are packed to the same bytes as with the schema codec, and round-trip', () => {
-    fc.assert(
+  it('are packed to the same bytes as with the schema codec, and round-trip', async () => {
+    await fc.assert(
       fc.property(fc.array(entries, { maxLength: 20 }), fc.nat(20), (nodes, guess) => {
         const packed = new PackedStates(guess)
         for (const node of nodes) packed.add(node)
@@ -85,9 +85,9 @@ describe('the entries of a push/pull', () => {
     )
   })
 
-  it('expose a subset that covers every combination of state and versions', () => {
+  it('expose a subset that covers every combination of state and versions', async () => {
     const few = fc.record({ state: fc.nat(2), protocolCurrent: fc.nat(2) })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(few, forms), { maxLength: 40 }), (kinds) => {
         const pieces = kinds.map(([{ state, protocolCurrent }, form], index) => {
           const spoken = {
@@ -124,13 +124,13 @@ describe('the entries of a push/pull', () => {
     )
   })
 
-  it('are visited with the same values for any set and order of known names', () => {
+  it('are visited with the same values for any set and order of known names', async () => {
     const names = fc.oneof(
       fc.nat(9).map(String),
       fc.constantFrom('', 'é', 'Ã©', 'member-27-bytes-long-name-0', 'member-27-bytes-long-name-1'),
     )
     const few = fc.array(fc.tuple(names, forms), { maxLength: 40 })
-    fc.assert(
+    await fc.assert(
       fc.property(
         few,
         fc.array(fc.option(names, { nil: undefined }), { maxLength: 40 }),

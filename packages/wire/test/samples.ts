@@ -1,5 +1,5 @@
 import { decodeText, fromHex } from '@hearsay/encoding'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { NodeState, PacketMessage, StreamMessage } from '../src/messages.ts'
 import { type Bytes, defaultVersions } from '../src/schema.ts'
 import { StreamReader, type StreamReaderOptions, type StreamResult } from '../src/stream.ts'

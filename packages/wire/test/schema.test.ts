@@ -2,7 +2,7 @@
 // unknown.
 import { ByteReader, ByteWriter, decodeText, encodeText, toHex } from '@hearsay/encoding'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   ack,
@@ -148,8 +148,8 @@ describe.each(Object.keys(codecs))('the body of %s', (name) => {
     return { ...(type !== undefined && { type }), ...plainRecord(codec, entries) }
   }
 
-  it('decodes as with a reference decoder, for any field order', () => {
-    fc.assert(
+  it('decodes as with a reference decoder, for any field order', async () => {
+    await fc.assert(
       fc.property(fc.oneof(inOrder(codec), inAnyOrder(codec)), (entries) => {
         const reader = new ByteReader(Uint8Array.of(...plainMap(codec, entries), 0xc1))
         expect(codec.read(reader)).toEqual(recordOf(entries))
@@ -159,8 +159,8 @@ describe.each(Object.keys(codecs))('the body of %s', (name) => {
     )
   })
 
-  it('encodes as with a reference encoder, into an exact-size buffer and into a shared block', () => {
-    fc.assert(
+  it('encodes as with a reference encoder, into an exact-size buffer and into a shared block', async () => {
+    await fc.assert(
       fc.property(inOrder(codec), fc.nat(60), (entries, used) => {
         const body = recordOf(entries)
         const kept = entries.filter(([key, value]) => {

@@ -1,7 +1,7 @@
 // Tests that the result of reading a stream does not depend on how it is split into chunks.
 import { toHex } from '@hearsay/encoding'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { DropReason } from '../src/drop.ts'
 import { labelHeader } from '../src/label.ts'
@@ -66,8 +66,8 @@ const sizes = fc.array(fc.integer({ min: 1, max: 300 }), { minLength: 1, maxLeng
 const WHOLE = [Number.MAX_SAFE_INTEGER]
 
 describe('a stream', () => {
-  it('yields its message for any chunking and any trailing bytes', () => {
-    fc.assert(
+  it('yields its message for any chunking and any trailing bytes', async () => {
+    await fc.assert(
       fc.property(samples, sizes, fc.uint8Array({ maxLength: 30 }), (sample, pieces, tail) => {
         const sent = plain(sample.message)
         expect(comparable(readIn(WHOLE, sample, sample.bytes, true))).toEqual(sent)
@@ -79,8 +79,8 @@ describe('a stream', () => {
     )
   })
 
-  it('truncated at any offset waits for more data, and fails when it ends', () => {
-    fc.assert(
+  it('truncated at any offset waits for more data, and fails when it ends', async () => {
+    await fc.assert(
       fc.property(samples, (sample) => {
         const { bytes } = sample
         for (let length = 0; length < bytes.length; length += bytes.length > 300 ? 7 : 1) {
@@ -97,9 +97,9 @@ describe('a stream', () => {
     )
   })
 
-  it('that is corrupt yields the same result for any chunking, and any message has a stable canonical encoding', () => {
+  it('that is corrupt yields the same result for any chunking, and any message has a stable canonical encoding', async () => {
     const kinds = new Map<string, number>()
-    fc.assert(
+    await fc.assert(
       fc.property(samples, samples, damage, sizes, fc.boolean(), (sample, other, harm, pieces, end) => {
         const bytes = harm(sample.bytes, other.bytes)
         const whole = readIn(WHOLE, sample, bytes, end)
@@ -119,9 +119,9 @@ describe('a stream', () => {
     for (const kind of ['message', 'need-more', 'failed']) expect(kinds.get(kind) ?? 0, kind).toBeGreaterThan(20)
   })
 
-  it('of arbitrary bytes after a valid prefix yields the same result for any chunking', () => {
+  it('of arbitrary bytes after a valid prefix yields the same result for any chunking', async () => {
     const begin = fc.constantFrom([], [0], [6], [8], [9], [10], [10, 0, 0], [13], [244], [0, 0xdf], [9, 0x82])
-    fc.assert(
+    await fc.assert(
       fc.property(samples, begin, fc.uint8Array({ maxLength: 80 }), sizes, (sample, head, tail, pieces) => {
         const bytes = join(Uint8Array.from(head), tail)
         const whole = readIn(WHOLE, sample, bytes, true)

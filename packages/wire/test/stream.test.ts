@@ -1,6 +1,6 @@
 import { compressLzw, fromHex, toHex } from '@hearsay/encoding'
 import { runs } from '@hearsay/vitest-config/runs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { DropReason } from '../src/drop.ts'
 import { Keyring } from '../src/encryption.ts'
@@ -170,8 +170,8 @@ describe('a stream', () => {
     expect(readAll(acceptor(), older)).toEqual({ kind: 'message', message })
   })
 
-  it('with any request decodes identically from one chunk and byte by byte', () => {
-    fc.assert(
+  it('with any request decodes identically from one chunk and byte by byte', async () => {
+    await fc.assert(
       fc.property(
         requests,
         fc.constantFrom('none', 'lzw', 'snappy'),
@@ -192,7 +192,7 @@ describe('a stream', () => {
     )
   })
 
-  it('of random bytes yields the same result from one chunk and byte by byte', () => {
+  it('of random bytes yields the same result from one chunk and byte by byte', async () => {
     const start = fc.constantFrom(
       '',
       '06',
@@ -201,7 +201,7 @@ describe('a stream', () => {
       '0982a4416c676f00a3427566',
       'f4',
     )
-    fc.assert(
+    await fc.assert(
       fc.property(start, fc.uint8Array({ maxLength: 60 }), (hex, tail) => {
         const bytes = Uint8Array.of(...fromHex(hex), ...tail)
         const [whole, slow] = [readAll(acceptor(), bytes, true), readSlowly(acceptor(), bytes, true)]
