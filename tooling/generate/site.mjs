@@ -15,7 +15,7 @@ const run = (file, args) => runAttached(file, args, website)
 
 await install()
 // The website is outside the workspace, so that building and testing do not install its dependencies.
-run('pnpm', ['install', '--ignore-workspace', '--frozen-lockfile', '--reporter=silent'])
+run('pnpm', ['install', '--frozen-lockfile', '--reporter=silent'])
 if (process.argv.includes('--serve')) run(bin('vitepress'), ['dev', '.'])
 else if (process.argv.includes('--layout'))
   run(bin('vitepress'), ['build', '.', '--mpa', '--outDir', '.vitepress/dist'])
@@ -36,7 +36,8 @@ function checkManifests() {
   const kinds = { Service: 'v1/Service', StatefulSet: 'apps/v1/StatefulSet' }
   for (const document of yaml.parseAllDocuments(read('kubernetes.yaml'))) {
     const { apiVersion, kind, ...content } = document.toJS()
-    const models = require(`kubernetes-models/${kinds[kind]}`)
+    // By path, because the package exports its modules only to `import`.
+    const models = require(`./node_modules/kubernetes-models/${kinds[kind]}.js`)
     new models[kind](content).validate()
     console.log(`${apiVersion} ${kind} ${content.metadata.name} is valid`)
   }

@@ -2,7 +2,7 @@
  * Fuzzes the plain data codec with intact and damaged values. Its results and errors must match those of the reference
  * codec.
  */
-import { inspect, isDeepStrictEqual } from 'node:util'
+import { isDeepStrictEqual } from 'node:util'
 import { equalBytes } from '@hearsay/encoding/internal'
 import { referenceDecode, referenceEncode } from '@hearsay/encoding/src/plain-data/reference.ts'
 import { Damage } from './damage.ts'

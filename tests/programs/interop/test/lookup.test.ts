@@ -3,6 +3,7 @@
 
 import { createAdmin } from '@hearsay/admin'
 import { type LookupJson, serveHttp } from '@hearsay/admin/internal'
+import { unassigned, unprintable } from '@hearsay/admin/src/api/generated/go-unicode.ts'
 import { lookupKey } from '@hearsay/admin/src/api/lookup-key.ts'
 import { createNode } from '@hearsay/node'
 import { DskitPeer } from '@hearsay/test-kit/go/dskit-peer.ts'
@@ -87,25 +88,24 @@ it.each(['loki', 'mimir'] as const)(
   },
 )
 
-// To move to the tables of a newer Go, run this test with `--update`.
-it("has Go's table of unprintable characters", async () => {
-  const { version, ranges } = await oracle.unprintable()
+const isScalar = (code: number): boolean => (code >= 0 && code < 0xd800) || (code > 0xdfff && code <= 0x10ffff)
+const isWithin = (ranges: readonly (readonly number[])[], code: number): boolean =>
+  ranges.some(([first, last]) => first! <= code && code <= last!)
+
+// Our table is that of Go 1.26 and earlier. The oracle's Go has a later version of Unicode, which only adds characters.
+it('escapes every character that Go escapes, and beside those only unassigned ones', async () => {
+  const { ranges } = await oracle.unprintable()
   const escaped = (code: number): string => `\\u{${code.toString(16)}}`
-  const classes = Object.entries(ranges).map(([name, list]) => {
-    const items = list.map((range) => [...new Set(range)].map(escaped).join('-'))
-    return `export const ${name}: RegExp = /[${items.join('')}]/u\n`
-  })
-  const header = "// Generated from Go's strconv.IsPrint by tests/programs/interop/test/lookup.test.ts. Do not edit.\n"
-  await expect(`${header}export const unicodeVersion: string = '${version}'\n${classes.join('')}`).toMatchFileSnapshot(
-    '../../../../packages/admin/src/api/generated/go-unicode.ts',
-  )
+  const items = ranges.unprintable!.map((range) => [...new Set(range)].map(escaped).join('-'))
+  expect(unprintable.source).toBe(`[${items.join('')}]`)
+  expect(ranges.unassigned!.flat().filter((code) => !unassigned.test(String.fromCodePoint(code)))).toEqual([])
 })
 
 it('hashes ASCII, and the characters on both sides of each boundary in that table, as Go does', async () => {
   const ranges = Object.values((await oracle.unprintable()).ranges).flat()
-  const isScalar = (code: number): boolean => (code >= 0 && code < 0xd800) || (code > 0xdfff && code <= 0x10ffff)
+  const isNew = (code: number): boolean => unassigned.test(String.fromCodePoint(code)) && !isWithin(ranges, code)
   const blocks = [[...Array(128).keys()], ...ranges.map(([first, last]) => [first - 1, first, last, last + 1])].map(
-    (codes) => ({ text: String.fromCodePoint(...codes.filter(isScalar)) }),
+    (codes) => ({ text: String.fromCodePoint(...codes.filter((code) => isScalar(code) && !isNew(code))) }),
   )
   const ours = blocks.map(({ text }) =>
     lookupKey(new URLSearchParams({ hash: 'loki', tenant: 'fake', labels: `{text=${JSON.stringify(text)}}` })),
@@ -120,7 +120,7 @@ it.each([
 ] as const)("says whether the server's Go version matters when %s hashes %s", async (hash, _, mood, matters) => {
   const [answer] = await oracle.labelTokens('fake', [{ mood }])
   const { out } = await lookup(RING, `--hash=${hash}`, '--tenant=fake', `--labels={mood="${mood}"}`)
-  expect(out).toContain(`hash to ${answer![hash]}\n`)
+  expect(out).toContain(`${matters ? 'the token is' : 'hash to'} ${answer![hash]}\n`)
   expect(/^assumed: .*Unicode/m.test(out)).toBe(matters)
 })
 
