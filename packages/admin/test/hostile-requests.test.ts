@@ -42,7 +42,7 @@ const expectProblem = ({ head, body }: { head: string; body: string }, status: n
 }
 
 describe('a Host header', () => {
-  it.each(['127.0.0.1', '[::1]:8080', '[fe80::1]', '0x7f.1:80', 'localhost.', 'OK.Example:65535', '127.1'])(
+  it.each(['127.0.0.1', '[::1]:8080', '[fe80::1]', 'localhost.', 'OK.Example:65535', '127.1'])(
     'such as %s is accepted',
     async (host) => expect((await get('/api/v1/members', host)).status).toBe(200),
   )
@@ -52,7 +52,7 @@ describe('a Host header', () => {
     async (host) => expectProblem(await get('/api/v1/members', host), 421, 'host-refused'),
   )
 
-  it.each(['a b', 'user@localhost', '[::1', 'localhost:99999', 'localhost/path', 'localhost#x', '', '%00'])(
+  it.each(['a b', 'user@localhost', '[::1', 'localhost:99999', 'localhost/path', 'localhost#x', '0x7f.1:80', '', '%00'])(
     'that is invalid, such as "%s", is refused',
     async (host) => {
       const answer = await get('/api/v1/members', host)
@@ -82,7 +82,6 @@ describe('a path', () => {
     '//evil.example/x',
     '/api/v1/kv/../../../etc/passwd',
     '/api/v1/kv/a%2F..%2Fb',
-    '/%2e%2e/x',
     '/API/V1/MEMBERS',
     '/?x=%',
     '/api/v1/rings/%00',
@@ -91,6 +90,9 @@ describe('a path', () => {
     expect([200, 404]).toContain(status)
     if (status === 404) expect(head).toMatch(/application\/problem\+json/i)
   })
+
+  it('with an encoded dot segment is refused', async () =>
+    expectProblem(await get('/%2e%2e/x', 'localhost'), 400, 'request-malformed'))
 
   it('of 8,000 characters gets a response', async () => {
     expectProblem(await get(`/api/v1/kv/${'a'.repeat(8000)}`, 'localhost'), 404, 'key-unknown')
