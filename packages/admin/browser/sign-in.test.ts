@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { createNode, memoryNetwork } from '@hearsay/node'
 import { getRequestListener } from '@hono/node-server'
 import { Hono } from 'hono'
+import { mount } from 'hono/mount'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { createAdmin } from '../src/admin.ts'
@@ -98,7 +99,7 @@ async function signIn(page: Page, token: string): Promise<number> {
 async function mountInHono(apiToken: string) {
   const { admin } = await serve(apiToken)
   const posted: string[] = []
-  const app = new Hono().mount('/gossip', admin.fetch).all('*', async (context) => {
+  const app = new Hono().all('/gossip/*', mount(admin.fetch)).all('*', async (context) => {
     if (context.req.method === 'POST') posted.push(await context.req.text())
     return context.text('the application')
   })

@@ -52,14 +52,21 @@ describe('a Host header', () => {
     async (host) => expectProblem(await get('/api/v1/members', host), 421, 'host-refused'),
   )
 
-  it.each(['a b', 'user@localhost', '[::1', 'localhost:99999', 'localhost/path', 'localhost#x', '0x7f.1:80', '', '%00'])(
-    'that is invalid, such as "%s", is refused',
-    async (host) => {
-      const answer = await get('/api/v1/members', host)
-      expect([400, 421]).toContain(answer.status)
-      expectProblem(answer, answer.status, answer.status === 400 ? 'request-malformed' : 'host-refused')
-    },
-  )
+  it.each([
+    'a b',
+    'user@localhost',
+    '[::1',
+    'localhost:99999',
+    'localhost/path',
+    'localhost#x',
+    '0x7f.1:80',
+    '',
+    '%00',
+  ])('that is invalid, such as "%s", is refused', async (host) => {
+    const answer = await get('/api/v1/members', host)
+    expect([400, 421]).toContain(answer.status)
+    expectProblem(answer, answer.status, answer.status === 400 ? 'request-malformed' : 'host-refused')
+  })
 
   it('may be missing in HTTP/1.0, which load balancers use, but not in HTTP/1.1', async () => {
     for (const path of ['/ready', '/api/v1/members'])

@@ -200,14 +200,22 @@ describe('packets', () => {
   it('never exceed the budget, including all framing overhead', async () => {
     let full = 0
     await fc.assert(
-      fc.property(fc.integer({ min: 1, max: 60 }), fc.nat(512), fc.array(fc.nat(3000), { maxLength: 10 }), (hosts, metaBytes, userBytes) => {
-        for (const { parts, checksum } of packets(chatter(hosts, metaBytes, userBytes))) {
-          const inside = parts.reduce((sum, part) => sum + part.sizeBytes + OVERHEAD, parts.length > 1 ? 2 : -OVERHEAD)
-          const bytes = inside + overheadBytes + (checksum ? 5 : 0)
-          expect(bytes).toBeLessThanOrEqual(budgetBytes)
-          if (bytes > budgetBytes / 2) full++
-        }
-      }),
+      fc.property(
+        fc.integer({ min: 1, max: 60 }),
+        fc.nat(512),
+        fc.array(fc.nat(3000), { maxLength: 10 }),
+        (hosts, metaBytes, userBytes) => {
+          for (const { parts, checksum } of packets(chatter(hosts, metaBytes, userBytes))) {
+            const inside = parts.reduce(
+              (sum, part) => sum + part.sizeBytes + OVERHEAD,
+              parts.length > 1 ? 2 : -OVERHEAD,
+            )
+            const bytes = inside + overheadBytes + (checksum ? 5 : 0)
+            expect(bytes).toBeLessThanOrEqual(budgetBytes)
+            if (bytes > budgetBytes / 2) full++
+          }
+        },
+      ),
       { numRuns: runs(40) },
     )
     expect(full).toBeGreaterThan(100)

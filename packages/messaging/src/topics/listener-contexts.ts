@@ -17,12 +17,6 @@ export interface Origin {
 const storage = new AsyncLocalStorage<{ readonly owner: ListenerContexts; readonly origin: Origin }>()
 
 export class ListenerContexts {
-  /**
-   * Whether the node has published. Until then, listeners run in an empty context, which avoids the cost of
-   * `AsyncLocalStorage`.
-   */
-  isPublishing = false
-
   /** The subscription of the local listener in whose async context the current call runs, if any. */
   get current(): Origin | undefined {
     const store = storage.getStore()
@@ -30,7 +24,6 @@ export class ListenerContexts {
   }
 
   of(origin: Origin): Detached {
-    if (!this.isPublishing) return detached
     origin.context ??= detachedWith(storage, { owner: this, origin })
     return origin.context
   }
