@@ -133,8 +133,8 @@ catalogs:
       specifier: 0.15.2
       version: 0.15.2
     msgpackr:
-      specifier: 2.1.6
-      version: 2.1.6
+      specifier: 2.1.3
+      version: 2.1.3
     nats:
       specifier: 2.29.3
       version: 2.29.3
@@ -274,8 +274,8 @@ importers:
         specifier: 10.1.1
         version: 10.1.1
       msgpackr:
-        specifier: 2.1.6
-        version: 2.1.6
+        specifier: 2.1.3
+        version: 2.1.3
       pnpm:
         specifier: 12.31.0
         version: 12.31.0
@@ -739,7 +739,7 @@ importers:
     devDependencies:
       msgpackr:
         specifier: 'catalog:'
-        version: 2.1.6
+        version: 2.1.3
       snappyjs:
         specifier: 'catalog:'
         version: 0.7.0
@@ -776,7 +776,7 @@ importers:
         version: link:../wire
       msgpackr:
         specifier: 'catalog:'
-        version: 2.1.6
+        version: 2.1.3
 
   packages/lease:
     dependencies:
@@ -3995,8 +3995,8 @@ packages:
   ms@2.1.3:
     resolution: {integrity: sha512-6FlzubTLZG3J2a/NVCAleEhjzq5oxgHyaCU9yYXvcLsvoVaHJq/s5xXI6/XXP6tz7R9xAOtHnSO/tXtF3WRTlA==}
 
-  msgpackr@2.1.6:
-    resolution: {integrity: sha512-2hvi26eiyGGxkn3vghdeGJ2q84YE3/8M7hBLh0ZTBDblR4Mls7FRRCNi+ywAy5IhaOL0rSZCulW7cokXu2YX0g==}
+  msgpackr@2.1.3:
+    resolution: {integrity: sha512-C8pQ8SJjwH9C9JiCe5asXWvJC3melOxMuBj7vpTY95096ay6r1wPXG0XN56wMaRpzRPE3hdf4ufukia/j+beKQ==}
 
   mz@2.7.0:
     resolution: {integrity: sha512-z81GNO7nnYMEhrGh9LeymoE4+Yr0Wn5McHIZMK5cfQCl+NDX08sCZgUc9/6MHni9IWuFLm1Z3HTCXu2z9fN62Q==}
@@ -7114,7 +7114,7 @@ snapshots:
 
   ms@2.1.3: {}
 
-  msgpackr@2.1.6: {}
+  msgpackr@2.1.3: {}
 
   mz@2.7.0:
     dependencies:

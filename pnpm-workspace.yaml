@@ -52,7 +52,8 @@ catalog:
   lru-cache: 11.6.12
   markdown-it: 15.3.0
   moleculer: 0.15.2
-  msgpackr: 2.1.6
+  # It defines the bytes of values, on which members must agree. 2.1.6 encodes dates after the year 2106 differently.
+  msgpackr: 2.1.3
   nats: 2.29.3
   node-cron: 4.7.0
   pg: 8.23.1
