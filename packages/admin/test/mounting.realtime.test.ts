@@ -108,7 +108,7 @@ describe.each(Object.entries(mounts))('the handler mounted in %s', (_name, mount
       socket.write(`GET ${pathname}${path} HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n`)
       expect([path, (await socket.toArray()).join('').split(' ')[1]]).toEqual([
         path,
-        path.includes('\\') ? '400' : '401',
+        /\\|%2e%2e/.test(path) ? '400' : '401',
       ])
     }
   })
