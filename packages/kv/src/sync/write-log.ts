@@ -6,6 +6,8 @@ import { isPeriodic } from '../types/dskit-codecs.ts'
 
 /** Maximum memory for the latest writes. Older writes are known only by their keys. */
 export const MAX_LOGGED_BYTES = 1024 * 1024
+/** Age at which a later write discards a logged one. Otherwise the log of a slow writer would grow for days. */
+export const MAX_LOGGED_AGE_MS = 600_000
 /** Number of recent writes whose keys are remembered even after the store has purged them. */
 export const MAX_PURGED_WRITES = 4096
 /** Maximum number of members whose progress is remembered. The one that was updated longest ago is forgotten first. */
@@ -123,8 +125,13 @@ export class WriteLog {
 
   #keep(write: LoggedWrite): void {
     this.#writes.push(write)
-    for (this.#bytes += sizeOf(write); this.#bytes > MAX_LOGGED_BYTES; this.#writes[this.#start++] = undefined)
-      this.#bytes -= sizeOf(this.#writes[this.#start]!)
+    this.#bytes += sizeOf(write)
+    const oldMs = write.atMs - MAX_LOGGED_AGE_MS
+    for (let first = this.#writes[this.#start]; first; first = this.#writes[++this.#start]) {
+      if (this.#bytes <= MAX_LOGGED_BYTES && first.atMs > oldMs) break
+      this.#bytes -= sizeOf(first)
+      this.#writes[this.#start] = undefined
+    }
     if (2 * this.#start <= this.#writes.length) return
     this.#writes = this.#writes.slice(this.#start)
     this.#start = 0
