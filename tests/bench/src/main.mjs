@@ -8,6 +8,8 @@
 //   npm run bench -- --deletion-log
 //   npm run bench -- --release [--only key.set,request] [--quick]
 //   npm run bench -- --handover [--only throughput] [--quick] [--json] [--write] [--profile DIR]
+//   npm run bench -- --quorum [--only redis] [--quick] [--json] [--write] [--profile DIR]
+//   npm run bench -- --heap [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --start [--quick] [--json] [--write]
 //   npm run bench -- --change-path [--checkout DIR] [--json]
 //   npm run bench -- --scaling [--only keys,topics] [--quick] [--json] [--write] [--profile DIR]
@@ -31,6 +33,7 @@ import { goVersion, libraries, startGoSide } from './go-side.mjs'
 import { growth } from './growth.mjs'
 import { assertGuardsHold, missedAims } from './guards.mjs'
 import { handover } from './handover/main.mjs'
+import { heap } from './heap/main.mjs'
 import { largeState } from './large-state.mjs'
 import { messaging } from './messaging/main.mjs'
 import { ourSide } from './our-side.mjs'
@@ -39,6 +42,7 @@ import { writePage } from './page.mjs'
 import { wholeNodes } from './processes/whole-nodes.mjs'
 import { gossipSettings } from './propagation/gossip-settings.mjs'
 import { propagation } from './propagation/main.mjs'
+import { quorum } from './quorum/main.mjs'
 import { sinceRelease } from './release/main.mjs'
 import { ringStores } from './ring-stores/main.mjs'
 import { scaling } from './scaling/main.mjs'
@@ -82,7 +86,7 @@ const suitesByOption = {
   commit: ['propagation'],
   keys: ['cost'],
   checkout: ['change-path'],
-  profile: ['propagation', 'messaging', 'cost', 'scaling', 'handover', 'streams'],
+  profile: ['propagation', 'messaging', 'cost', 'scaling', 'handover', 'quorum', 'heap', 'streams'],
 }
 
 const goSides = {}
@@ -114,6 +118,8 @@ async function runSuite(options) {
   if (options['ring-stores']) return ringStores(options)
   if (options['deletion-log']) return deletionLogCost()
   if (options.handover) return handover(options)
+  if (options.quorum) return quorum(options)
+  if (options.heap) return heap(options)
   if (options.start) return start(options)
   if (options.release) return sinceRelease(options)
   if (options['change-path']) return changePath(options)
@@ -179,6 +185,8 @@ function optionsOf(args) {
       'ring-stores': { type: 'boolean', default: false },
       'deletion-log': { type: 'boolean', default: false },
       handover: { type: 'boolean', default: false },
+      quorum: { type: 'boolean', default: false },
+      heap: { type: 'boolean', default: false },
       'change-path': { type: 'boolean', default: false },
       start: { type: 'boolean', default: false },
       release: { type: 'boolean', default: false },

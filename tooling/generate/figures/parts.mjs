@@ -41,6 +41,8 @@ export const parts = [
   realTime('gossip-settings', 'bench --gossip --write'),
   realTime('sharding-speed', 'bench --sharding --write'),
   realTime('handover', 'bench --handover --write'),
+  realTime('quorum', 'bench --quorum --write'),
+  realTime('heap', 'bench --heap --write', { clock: 'simulated' }),
   realTime('streams', 'bench --streams --write'),
   realTime('scaling', 'bench --scaling --write'),
   realTime('ring-growth', 'bench --growth'),

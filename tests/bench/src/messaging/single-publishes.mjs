@@ -46,8 +46,8 @@ function comparedRows(found) {
   const row = (fields, ours, theirs) => compare({ ...fields, unit: 'ns' }, ours.map(sum), theirs.map(sum))
   const encrypted = `${what}, with encryptionKeys`
   return [
-    row({ what, other: 'NATS', aim: { most: 1.35 } }, found.plain, found.nats),
-    row({ what: encrypted, other: 'NATS, TLS', aim: { most: 1.7 } }, found.encrypted, found.tls),
+    row({ what, other: 'NATS', aim: { most: 1, guard: 2 } }, found.plain, found.nats),
+    row({ what: encrypted, other: 'NATS, TLS', aim: { most: 1, guard: 2.5 } }, found.encrypted, found.tls),
     row({ what: encrypted, other: 'NATS, no TLS', aim: { most: 1.9 } }, found.encrypted, found.nats),
     row({ what, other: 'bare sockets' }, found.plain, found.bare),
     row({ what: encrypted, other: 'bare sockets, encrypted' }, found.encrypted, found.bareEncrypted),
