@@ -2,7 +2,7 @@ packages: [packages/*, apps/*, docs, tests/*, tests/programs/*, tests/simulation
 
 # Tests and configurations may import any package of the workspace, as they may Vitest and tsup. Declaring those would
 # form cycles, because the test kit depends on the packages whose tests use it.
-publicHoistPattern: ["@hearsay/*"]
+publicHoistPattern: ["@hearsay/*", replicated-store, rooms]
 
 # One version of everything. The root manifest states its versions itself, because npm also installs it. It has two
 # versions of TypeScript: 7 checks types and writes declarations, and 6 has the JavaScript API with which scripts read

@@ -11,7 +11,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { root } from '@hearsay/bootstrap/checkout.mjs'
 import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
 import { check } from '@hearsay/test-kit/reports/check.mjs'
-import { Database } from '../../examples/rooms/src/database.js'
+import { Database } from 'rooms/src/database.js'
 
 const ROOMS = Array.from({ length: 60 }, (_, index) => `room-${index}`)
 const WRITERS = 16

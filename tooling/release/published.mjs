@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** The packages of a checkout that are published, with their folders, and without the export for the workspace. */
+/** The packages of a checkout that are published, with their folders, and without the exports for the workspace. */
 export function published(root) {
   return ['packages', 'apps'].flatMap((parent) =>
     readdirSync(join(root, parent))
@@ -11,9 +11,11 @@ export function published(root) {
       .filter((folder) => existsSync(join(folder, 'package.json')))
       .map((folder) => ({ folder, ...JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) }))
       .filter((each) => !each.private)
-      .map(({ exports: { './*.ts': _, ...exports }, ...manifest }) => ({ ...manifest, exports })),
+      .map((manifest) => ({ ...manifest, exports: withoutPatterns(manifest.exports) })),
   )
 }
+
+const withoutPatterns = (exports) => Object.fromEntries(Object.entries(exports).filter(([path]) => !path.includes('*')))
 
 const oursAmong = ({ dependencies = {} }) => Object.keys(dependencies).filter((name) => name.startsWith('@hearsay/'))
 

@@ -6,7 +6,7 @@ const HEAP_MEBIBYTES = 256
 /** Far above what any input needs on a busy machine, and far below what an unbounded traversal takes. */
 const TIMEOUT_MS = 50_000
 
-const hooks = new URL('../../../tooling/vitest/register-hooks.mjs', import.meta.url)
+const hooks = '@hearsay/vitest-config/register-hooks'
 
 /** Runs the ES module `source`, which imports packages from `folder`, and returns the JSON that it prints. */
 export async function runCapped(folder: string, source: string): Promise<unknown> {

@@ -2,9 +2,9 @@
 
 import { openBrowser } from '@hearsay/test-kit/processes/chromium.mjs'
 import { startPostgres } from '@hearsay/test-kit/servers/postgres.ts'
+import { Database } from 'rooms/src/database.js'
+import { testDatabase } from 'rooms/test/database-contract.js'
 import { afterAll, beforeAll, describe, expect, it, onTestFailed, onTestFinished } from 'vitest'
-import { Database } from '../../../../examples/rooms/src/database.js'
-import { testDatabase } from '../../../../examples/rooms/test/database-contract.js'
 import { DESKTOP, enter, PHONE, say, startRooms } from './driver.js'
 
 const AUTHORS = ['guest-1', '<i>guest-2</i>', 'guest-3']

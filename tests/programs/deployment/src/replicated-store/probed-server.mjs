@@ -1,5 +1,5 @@
 // The server of examples/replicated-store, which also reports on its storage over IPC, and can crash during a move.
-import { items } from '../../../../../examples/replicated-store/src/storage.js'
+import { items } from 'replicated-store/src/storage.js'
 
 const [set, values] = [items.set.bind(items), items.values.bind(items)]
 const dataBytes = () => [...values()].reduce((sum, { value }) => sum + (value?.length ?? 0), 0)
@@ -34,4 +34,4 @@ process.on('message', ({ crashAfterReading = itemsLeft.read }) => {
 })
 process.channel.unref()
 
-await import('../../../../../examples/replicated-store/src/server.js')
+await import('replicated-store/src/server.js')
