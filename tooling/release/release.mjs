@@ -37,16 +37,24 @@ else if (!repository.files)
 // Bypasses the cache, because restoring from it leaves the files of other builds in `dist`.
 runAttached('turbo', ['run', 'build', '--force', '--output-logs=errors-only'])
 const workspace = stage()
-const [command, ...args] = isRehearsal
-  ? ['pnpm', '--recursive', 'publish', '--dry-run', '--no-git-checks', '--access=public']
-  : ['changeset', 'publish']
-say(`${isRehearsal ? 'rehearsing a release' : 'publishing'} to ${new URL(registry).origin} …`)
-runAttached(command, args, workspace, {
-  // Changesets ignores the registry of an .npmrc, and would use the public one.
+const env = {
   npm_config_registry: registry,
   // Changesets tags each package that it has published.
   GIT_DIR: run('git', ['rev-parse', '--absolute-git-dir'], root).trim(),
-})
+}
+say(`${isRehearsal ? 'rehearsing a release' : 'publishing'} to ${new URL(registry).origin} …`)
+if (isRehearsal) rehearse()
+else runAttached('changeset', ['publish'], workspace, env)
+
+/** Lists the contents of each package that the registry lacks. */
+function rehearse() {
+  runAttached('changeset', ['publish-plan', '--output=plan.json'], workspace, env)
+  const { plan } = JSON.parse(readFileSync(join(workspace, 'plan.json'), 'utf8'))
+  const missing = plan.flat().filter(({ kind }) => kind === 'publish')
+  if (missing.length === 0) return say('the registry already has this version of every package.')
+  const selection = missing.map(({ name }) => `--workspace=${name}`)
+  runAttached('npm', ['publish', '--dry-run', `--tag=${missing[0].tag}`, ...selection], workspace, env)
+}
 
 /** Refuses unknown arguments, because a mistyped `--dry-run` would publish for good. */
 function parseFlags() {
@@ -86,9 +94,9 @@ function stage() {
   process.on('exit', () => rmSync(work, { recursive: true, force: true }))
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(1))
 
-  const { packageManager } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
-  writeFileSync(join(work, 'package.json'), JSON.stringify({ private: true, packageManager }))
-  writeFileSync(join(work, 'pnpm-workspace.yaml'), 'packages: [packages/*]\npmOnFail: ignore\n')
+  // An npm workspace, so that Changesets publishes with npm. pnpm ignores npm's variables, including the registry.
+  writeFileSync(join(work, 'package.json'), JSON.stringify({ private: true, workspaces: ['packages/*'] }))
+  writeFileSync(join(work, 'package-lock.json'), '{}')
   for (const settings of ['.changeset', '.npmrc'])
     if (existsSync(join(root, settings))) cpSync(join(root, settings), join(work, settings), { recursive: true })
 
