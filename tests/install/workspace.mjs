@@ -29,7 +29,7 @@ await check('turbo run test covers every package, and passes in two small ones',
   const { tasks } = JSON.parse(pnpm('turbo run test --dry=json'))
   for (const { name } of published(clone))
     assert.match(tasks.find(({ taskId }) => taskId === `${name}#test`).command, /^vitest/)
-  const output = pnpm('turbo run test --filter=@hearsay/serf --filter=failover')
+  const output = pnpm('exec turbo run test --filter=@hearsay/serf --filter=failover')
   assert.equal(output.match(/Tests +\d+ passed/g)?.length, 2, output)
 })
 await check('pnpm start runs the demo', () => assert.match(pnpm('start --help', 'apps/demo'), /--nodes N/))

@@ -19,4 +19,3 @@ if (isTemporaryClone() && (manager !== 'pnpm' || script === 'publish')) {
   })
   process.exit(status ?? 1)
 }
-if (manager === 'pnpm') await import('../bootstrap/link-pnpm.mjs')

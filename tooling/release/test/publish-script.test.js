@@ -10,9 +10,8 @@ function prepare(folder, manager, script) {
   const work = mkdtempSync(join(tmpdir(), 'hearsay-publish-'))
   onTestFinished(() => rmSync(work, { recursive: true, force: true }))
   const scripts = join(work, folder, 'tooling/release')
-  for (const file of ['prepare.mjs', 'temporary-clone.mjs', '../bootstrap/checkout.mjs', '../bootstrap/link-pnpm.mjs'])
+  for (const file of ['prepare.mjs', 'temporary-clone.mjs', '../bootstrap/checkout.mjs'])
     cpSync(join(import.meta.dirname, '..', file), join(scripts, file))
-  writeFileSync(join(scripts, '../bootstrap/link-pnpm.mjs'), '')
   writeFileSync(join(scripts, 'pack.mjs'), "(await import('node:fs')).writeFileSync('packed', '')")
   const env = { npm_config_user_agent: `${manager}/1.0.0`, npm_lifecycle_event: script }
   const { status, stderr } = spawnSync(process.execPath, [join(scripts, 'prepare.mjs')], { cwd: work, env })
