@@ -5,10 +5,9 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { root } from '../bootstrap/checkout.mjs'
-import { isTemporaryClone } from './temporary-clone.mjs'
+import { isTemporaryClone, manager } from './temporary-clone.mjs'
 
-const { npm_config_user_agent = '', npm_lifecycle_event: script } = process.env
-const [manager] = npm_config_user_agent.split('/')
+const script = process.env.npm_lifecycle_event
 if (script === 'publish' && !isTemporaryClone()) {
   console.error('hearsay: nothing was published. To publish the packages, run: npm run release')
   process.exit(1)

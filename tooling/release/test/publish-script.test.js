@@ -24,6 +24,7 @@ it.each(['npm', 'pnpm', 'yarn', 'bun'])('%s leaves a checkout alone, and names t
   expect(prepare('hearsay', manager, 'prepare')).toEqual({ status: 0, stderr: '', hasPacked: false })
 })
 
-it("pnpm's temporary clone is packed", () => {
-  expect(prepare(`store/tmp/_tmp_7_${'a'.repeat(32)}`, 'pnpm', 'publish')).toMatchObject({ status: 0, hasPacked: true })
+it.each(['.tmpLigSog', `store/tmp/_tmp_7_${'a'.repeat(32)}`])('only pnpm packs in its temporary clone %s', (folder) => {
+  expect(prepare(folder, 'pnpm', 'publish')).toMatchObject({ status: 0, hasPacked: true })
+  expect(prepare(folder, 'npm', 'prepare')).toMatchObject({ status: 0, hasPacked: false })
 })
