@@ -79,7 +79,7 @@ export const commands = {
   askOwnRing: async (forMs: number) => {
     const ring = node.ring('own')
     await ring.join()
-    for (const end = Date.now() + forMs; Date.now() < end; ) await ring.request('key', 'echo', 1)
+    for (const end = Date.now() + forMs; Date.now() < end;) await ring.request('key', 'echo', 1)
   },
 }
 
