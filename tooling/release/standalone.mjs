@@ -37,7 +37,7 @@ export function unpackedPackages(names, work) {
     const tarball = join(work, file)
     const folder = tarball.slice(0, -'.tgz'.length)
     mkdirSync(folder)
-    tar.extract({ file: tarball, cwd: folder, strip: 1, strict: true, sync: true })
+    tar.extractSync({ file: tarball, cwd: folder, strip: 1, strict: true })
     const manifest = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
     packages[manifest.name] = { tarball, folder, manifest }
   }
