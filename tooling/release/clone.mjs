@@ -24,15 +24,19 @@ export async function buildInClone(names) {
   process.chdir(root)
 }
 
-/** Links the packages and their build settings from the root, unless pnpm has already done so. */
+/** Links the packages and their build settings, unless pnpm has already done so. */
 function link(packages) {
-  for (const { name, folder } of [
-    ...packages.values(),
-    { name: '@hearsay/tsup-config', folder: join(root, 'tooling/tsup') },
-  ]) {
-    const path = join(root, 'node_modules', name)
-    if (existsSync(path)) continue
-    mkdirSync(dirname(path), { recursive: true })
-    symlinkSync(folder, path, 'junction')
+  linkInto(root, '@hearsay/tsup-config', join(root, 'tooling/tsup'))
+  for (const { name, folder, dependencies = {} } of packages.values()) {
+    linkInto(root, name, folder)
+    // Otherwise `pnpm pack` takes the private root, which has the same name, for this dependency.
+    if ('@hearsay/node' in dependencies) linkInto(folder, '@hearsay/node', packages.get('@hearsay/node').folder)
   }
+}
+
+function linkInto(parent, name, folder) {
+  const path = join(parent, 'node_modules', name)
+  if (existsSync(path)) return
+  mkdirSync(dirname(path), { recursive: true })
+  symlinkSync(folder, path, 'junction')
 }
