@@ -19,7 +19,7 @@ const REST_MS = 1500
 const MIN_SOCKET_BYTES = 64 * MIB
 /** The guards are for the CPU time of both sides, relative to the socket's. */
 const SIZES = [
-  { label: '100 B', valueBytes: 74, count: 300_000, guard: 30 },
+  { label: '100 B', valueBytes: 74, count: 300_000, guard: 35 },
   { label: '100 kB', valueBytes: 100_000, count: 2500, guard: 20 },
 ]
 

@@ -99,10 +99,13 @@ function rowsOf([ours, tls], { bytes }) {
   const p99 = 'p99 of requests during a transfer'
   return [
     besideTls('throughput', 'rate', 'MB/s', { least: 0.8, guard: null }),
-    besideTls(`CPU time of both sides for ${bytes / MIB} MiB`, 'transferCpuNs', 'ns', { most: 1.25 }),
-    besideTls(`CPU time of both sides per write of ${SMALL_WRITE_BYTES} B`, 'smallCpuNs', 'ns', { most: 1.25 }),
+    besideTls(`CPU time of both sides for ${bytes / MIB} MiB`, 'transferCpuNs', 'ns', { most: 1.25, guard: 2.25 }),
+    besideTls(`CPU time of both sides per write of ${SMALL_WRITE_BYTES} B`, 'smallCpuNs', 'ns', {
+      most: 1.25,
+      guard: 3.5,
+    }),
     besideTls('time to open', 'openNs', 'ns', { most: 0.5, guard: null }),
-    besideTls('CPU time of both sides to open and close', 'openCpuNs', 'ns', { most: 0.5 }),
+    besideTls('CPU time of both sides to open and close', 'openCpuNs', 'ns', { most: 0.5, guard: 1 }),
     row(p99, 'no transfer', 'ns', column(ours, 'busyNs'), column(ours, 'idleNs'), { most: 2, guard: null }),
     besideTls(p99, 'busyNs', 'ns', { most: 1, guard: 3 }),
     peak('peak resident memory of the sender', 'senderMb'),
