@@ -5,6 +5,9 @@ import type { KeyJson, StoreJson } from '../src/page/store-state.ts'
 import { perform } from './client.ts'
 import { byId, element, keeper, mark, onPress, say } from './dom.ts'
 import { colourOf, hasMoved } from './ring.ts'
+import { techniqueOf } from './settings.ts'
+
+const STALE_RING = 'Gossip and push/pull are off. Keys still move, but the picture of the ring is out of date.'
 
 const list = new Intl.ListFormat('en-GB')
 
@@ -33,13 +36,13 @@ const showKeys = keeper<KeyJson, HTMLElement>(byId('store-keys'), {
   },
 })
 
-export function showStore({ store, members }: DemoJson): void {
+export function showStore({ store, members, settings }: DemoJson): void {
   for (const name of ['acknowledged', 'readBack', 'lost', 'failed'] as const) say(byId(name), count(store[name]))
   mark(byId('lost'), 'class', store.lost > 0 ? 'dead' : store.unreadable > 0 ? 'suspect' : 'alive')
   say(byId('lost-label'), store.unreadable > 0 ? 'lost, as far as known' : 'lost')
   say(byId('store-change'), changeOf(store))
   const isSplit = members.some(({ side }) => side > 0)
-  const trouble = troubleOf(store, isSplit)
+  const trouble = troubleOf(store, isSplit) || (techniqueOf(settings) ? '' : STALE_RING)
   say(byId('store-trouble'), trouble)
   byId('store-notice').hidden = trouble === ''
   byId('accept-loss').hidden = store.blockers.length === 0 || isSplit

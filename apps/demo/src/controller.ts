@@ -150,13 +150,15 @@ export class Controller {
     this.#schedule()
   }
 
-  /** Replaces the upcoming action with the script's next one, or with none if the script is stopped. */
-  #schedule(): void {
+  /** Replaces the upcoming action with `repeated` or the script's next one, or with none if the script is stopped. */
+  #schedule(repeated?: Action): void {
     clearTimeout(this.upcoming?.timer)
     this.upcoming = undefined
     if (!this.isAutomatic || !this.cluster.isComplete) return
-    const action = this.#nextStep()
-    const timer = setTimeout(() => void this.#play(action), ACTION_INTERVAL_MS)
+    const action = repeated ?? this.#nextStep()
+    // A fault on top of a member that is starting or stopping could take a second replica away.
+    const isBusy = (): boolean => this.cluster.members.some(({ condition }) => ['starting', 'stopping'].includes(condition))
+    const timer = setTimeout(() => (isBusy() ? this.#schedule(action) : void this.#play(action)), ACTION_INTERVAL_MS)
     this.upcoming = { action, at: now() + ACTION_INTERVAL_MS, timer }
   }
 
