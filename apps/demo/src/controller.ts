@@ -157,7 +157,8 @@ export class Controller {
     if (!this.isAutomatic || !this.cluster.isComplete) return
     const action = repeated ?? this.#nextStep()
     // A fault on top of a member that is starting or stopping could take a second replica away.
-    const isBusy = (): boolean => this.cluster.members.some(({ condition }) => ['starting', 'stopping'].includes(condition))
+    const isBusy = (): boolean =>
+      this.cluster.members.some(({ condition }) => ['starting', 'stopping'].includes(condition))
     const timer = setTimeout(() => (isBusy() ? this.#schedule(action) : void this.#play(action)), ACTION_INTERVAL_MS)
     this.upcoming = { action, at: now() + ACTION_INTERVAL_MS, timer }
   }
