@@ -1,25 +1,27 @@
 /** The chapter on the replicated store. */
+import type { MemberProcess } from '../member-process.ts'
 import { Ledger } from '../store/ledger.ts'
 import { type Holder, Movement } from '../store/movement.ts'
 import { storeKeys } from '../store/protocol.ts'
 import type { TourCluster } from './tour-cluster.ts'
 
-/** Kills finn. Resolves with whether every write was acknowledged, and then read back. */
-export async function replicatedStore(cluster: TourCluster): Promise<boolean> {
+/** Makes a member join the store. The result follows the member's reports. */
+export async function joinStore(member: MemberProcess): Promise<Holder> {
+  member.send({ do: 'join-store' })
+  const holder = { name: member.name, replica: await member.next('replica', ({ isJoined }) => isJoined) }
+  member.on('replica', (replica) => Object.assign(holder, { replica }))
+  return holder
+}
+
+/** Adds eve to the members that have joined, and kills finn. Resolves with whether every write was read back. */
+export async function replicatedStore(cluster: TourCluster, joined: readonly Holder[]): Promise<boolean> {
   const { printer, members } = cluster
   const show = (what: string): void => printer.event({ chapter: 'store', what })
   printer.chapter(
     '7. A replicated store survives a crash',
     'A ring assigns each key to three members. When one is gone, the others hand its keys over.',
   )
-  const holders = await Promise.all(
-    members.map(async (member): Promise<Holder> => {
-      member.send({ do: 'join-store' })
-      const holder = { name: member.name, replica: await member.next('replica', (each) => each.isJoined) }
-      member.on('replica', (replica) => Object.assign(holder, { replica }))
-      return holder
-    }),
-  )
+  const holders = [...joined, await joinStore(cluster.member('eve'))]
   const [ledger, client] = [new Ledger(), cluster.member('ada').store]
   const writeAll = (): Promise<unknown> => Promise.all(storeKeys.map((key) => ledger.write(client, key)))
   await writeAll()

@@ -7,7 +7,7 @@ import type { Settings } from '../settings.ts'
 import { agreement } from './agreement.ts'
 import { failures, leaveAndReturn } from './membership.ts'
 import { directReplication, gossipRounds, missedGossip, partition } from './replication.ts'
-import { replicatedStore } from './store.ts'
+import { joinStore, replicatedStore } from './store.ts'
 import { TourCluster } from './tour-cluster.ts'
 
 /** dskit's default gossip. Periodic push/pull is off, so that the chapters decide when an exchange happens. */
@@ -29,8 +29,10 @@ export async function runTour(printer: Printer, settings: Settings): Promise<Tou
   await partition(cluster)
   await failures(cluster)
   await directReplication(printer, settings, gossipMs)
-  await leaveAndReturn(cluster)
-  const hasKeptWrites = await replicatedStore(cluster)
+  // Members join the store one at a time, so they do that while eve is away.
+  const joining = Promise.all(cluster.members.filter(({ name }) => name !== 'eve').map(joinStore))
+  const [joined] = await Promise.all([joining, leaveAndReturn(cluster)])
+  const hasKeptWrites = await replicatedStore(cluster, joined)
   const apiToken = randomUUID()
   const { report } = await cluster.member('ada').request({ do: 'serve-page', host: '127.0.0.1', apiToken })
   const hasPassed = (await agreement(cluster)) && hasKeptWrites
