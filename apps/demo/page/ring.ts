@@ -14,8 +14,6 @@ export function colourOf(name: string): string {
   return `hue${index % 6} tone${Math.floor(index / 6) % 3}`
 }
 
-export const hasMoved = ({ from, to }: KeyJson): boolean => from.length + to.length > 0
-
 const showShares = keeper<Segment, HTMLElement>(byId('shares'), {
   key: ({ id }) => id,
   make: ({ id, colour }) =>
@@ -33,7 +31,7 @@ const showDots = keeper<KeyJson, SVGElement>(byId('ring-keys'), {
     dot.appendChild(shape('title', {})).append(key)
     return dot
   },
-  update: (dot, key) => dot.classList.toggle('moved', hasMoved(key)),
+  update: (dot, key) => dot.classList.toggle('moved', key.to.length > 0),
 })
 
 let drawn = ''

@@ -4,7 +4,7 @@ import type { DemoJson } from '../src/page/state.ts'
 import type { KeyJson, StoreJson } from '../src/page/store-state.ts'
 import { perform } from './client.ts'
 import { byId, element, keeper, mark, onPress, say } from './dom.ts'
-import { colourOf, hasMoved } from './ring.ts'
+import { colourOf } from './ring.ts'
 import { techniqueOf } from './settings.ts'
 
 const STALE_RING = 'Gossip and push/pull are off. Keys still move, but the picture of the ring is out of date.'
@@ -32,7 +32,11 @@ const showKeys = keeper<KeyJson, HTMLElement>(byId('store-keys'), {
       )
     mark(holders!, 'aria-label', label)
     say(fate!, fateOf(key))
-    mark(row, 'class', key.lost > 0 ? 'lost' : key.unreadable > 0 ? 'unreadable' : hasMoved(key) ? 'moved' : '')
+    mark(
+      row,
+      'class',
+      key.lost > 0 ? 'lost' : key.unreadable > 0 ? 'unreadable' : key.from.length + key.to.length > 0 ? 'moved' : '',
+    )
   },
 })
 
