@@ -4,6 +4,8 @@ import { counter, createNode, defineKey, lastWriterMap, orSet } from '@hearsay/n
 
 /** In CPU time, so that a busy machine neither shortens a round nor leaves its code unoptimized. */
 const ROUND_NS = 250e6
+/** Reading the CPU time costs as much as dozens of lookups. */
+const CPU_READING_INTERVAL_MS = 5
 const MAX_CALLS_PER_TURN = 256
 const LARGE_ENTRIES = 10_000
 
@@ -63,13 +65,18 @@ let made = 0
 async function round(call: (n: number) => unknown): Promise<number> {
   const [first, startNs] = [made, cpuNs()]
   // The turns start small, so that a slow call does not overrun the round.
-  for (let size = 1; cpuNs() - startNs < ROUND_NS; size = Math.min(2 * size, MAX_CALLS_PER_TURN)) {
-    for (let index = 0; index < size; index++) {
-      const result = call(made++)
-      if (result instanceof Promise) await result
+  for (let size = 1; cpuNs() - startNs < ROUND_NS; )
+    for (
+      const endMs = performance.now() + CPU_READING_INTERVAL_MS;
+      performance.now() < endMs;
+      size = Math.min(2 * size, MAX_CALLS_PER_TURN)
+    ) {
+      for (let index = 0; index < size; index++) {
+        const result = call(made++)
+        if (result instanceof Promise) await result
+      }
+      await new Promise(setImmediate)
     }
-    await new Promise(setImmediate)
-  }
   return (cpuNs() - startNs) / (made - first)
 }
 
