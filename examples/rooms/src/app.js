@@ -89,7 +89,7 @@ export function addRoomRoutes(app, rooms, replica) {
    * @param {string} room
    */
   async function* history(room) {
-    for (let from = 0, lastId = ''; ; ) {
+    for (let from = 0, lastId = ''; ;) {
       const { posts, end, heldBy } = await rooms.read(room, from, lastId)
       yield (from === 0 ? '{"ops":[' : ',') + posts.map(({ text }) => JSON.stringify(text)).join()
       from += posts.length

@@ -29,7 +29,7 @@ export class Work {
 
   /** Resolves once several turns have passed without work. */
   async settled(): Promise<void> {
-    for (let before = -1; before !== this.total; ) {
+    for (let before = -1; before !== this.total;) {
       before = this.total
       for (let turn = 0; turn < 3; turn++) await nextTurn()
     }

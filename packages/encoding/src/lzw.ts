@@ -222,7 +222,7 @@ export function compressLzwWithin(
 /** Like {@link compressLzw}, but yields at the first end of a dictionary after each `stepBytes` of input. */
 export function* compressLzwInSteps(input: Uint8Array, stepBytes: number): Generator<void, Uint8Array> {
   const encoding = startEncoding()
-  for (let stepAt = 0; !encodeDictionary(input, encoding); ) {
+  for (let stepAt = 0; !encodeDictionary(input, encoding);) {
     if (encoding.at - stepAt < stepBytes) continue
     stepAt = encoding.at
     yield

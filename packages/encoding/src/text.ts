@@ -134,7 +134,7 @@ const UNITS_AT_ONCE = 4096
 export function decodeInvalid(bytes: Uint8Array): string {
   const units = new Uint16Array(bytes.length)
   let count = 0
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const first = bytes[at]!
     const length = sequenceLength(bytes, at, first)
     if (length === 0) units[count++] = 0xdc00 + first

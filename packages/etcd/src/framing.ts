@@ -19,7 +19,7 @@ export async function* messagesOf(chunks: AsyncIterable<Buffer>): AsyncGenerator
   let filled = 0
   for await (const chunk of chunks) {
     // A message may be empty, and is then complete without another byte.
-    for (let offset = 0; offset < chunk.length || filled === target.length; ) {
+    for (let offset = 0; offset < chunk.length || filled === target.length;) {
       const copied = chunk.copy(target, filled, offset)
       offset += copied
       filled += copied

@@ -117,7 +117,7 @@ export class Peer {
 /** Delivers every broadcast to every other peer until there are no more. Returns all of them. */
 export function gossip(peers: readonly Peer[]): readonly KvBroadcast[] {
   const travelled: KvBroadcast[] = []
-  for (let quiet = false; !quiet; ) {
+  for (let quiet = false; !quiet;) {
     quiet = true
     for (const from of peers) {
       for (const item of from.takeBroadcasts()) {

@@ -12,7 +12,7 @@ const RETRY_MS = 60_000
 
 /** Runs cleanup rounds until `signal` aborts. Its timers do not keep the process alive. */
 export async function cleanUp(store: LeaseStore, signal: AbortSignal, warnings: ThrottledLogger): Promise<void> {
-  for (let delayMs = FIRST_ROUND_MS; store.removeUnused && Number.isFinite(delayMs); ) {
+  for (let delayMs = FIRST_ROUND_MS; store.removeUnused && Number.isFinite(delayMs);) {
     // Use the real clock, because a timer from the `system` option might keep the process alive.
     await pause(nodeClock, delayMs, signal, false)
     if (signal.aborted) return

@@ -56,7 +56,7 @@ describe('a broadcast queue with many items', () => {
       const packet = (count: number): number => {
         const queue = filled(count)
         // Many items have been sent once, so that the packet's items move into long lists.
-        for (let sent = 0; sent < count / 2; ) sent += queue.fill(1400, 2, 255, 0.2, limits).length
+        for (let sent = 0; sent < count / 2;) sent += queue.fill(1400, 2, 255, 0.2, limits).length
         return countSteps(() => queue.fill(budget, 2, 255, 0.2, limits))
       }
       expect(grows(packet)).toBeLessThan(1.5)

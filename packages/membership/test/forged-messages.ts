@@ -55,7 +55,7 @@ const collectGarbage = runInNewContext('gc') as () => void
  * usage stops falling.
  */
 export const heapBytes = (): number => {
-  for (let before = Number.POSITIVE_INFINITY; ; ) {
+  for (let before = Number.POSITIVE_INFINITY; ;) {
     collectGarbage()
     const { heapUsed, arrayBuffers } = process.memoryUsage()
     if (heapUsed + arrayBuffers > before - 10_000) return before

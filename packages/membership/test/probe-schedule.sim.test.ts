@@ -34,7 +34,7 @@ interface Look {
 function looks(table: PeerColumns, until: number, { from = 0, wallOffsetMs = 0 } = {}): Look[] {
   const rota = new ProbeSchedule({ table, intervalMs: T, wallOffsetMs: () => wallOffsetMs })
   const all: Look[] = []
-  for (let at = rota.next(from - wallOffsetMs); at + wallOffsetMs < until; ) {
+  for (let at = rota.next(from - wallOffsetMs); at + wallOffsetMs < until;) {
     const next = rota.next(at)
     const target = rota.take()
     all.push({ at: at + wallOffsetMs, target: target < 0 ? undefined : table.name(target) })

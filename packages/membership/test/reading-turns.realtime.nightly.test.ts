@@ -95,7 +95,7 @@ describe('a member that receives many large messages at once', () => {
     await member.start()
     const stop = send(Number(member.address.split(':')[1]))
     let most = 0
-    for (let count = 0; count < 8; ) {
+    for (let count = 0; count < 8;) {
       await nextTurn()
       const now = member.metrics().messagesIn[type] ?? 0
       most = Math.max(most, now - count)

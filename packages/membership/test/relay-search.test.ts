@@ -43,7 +43,7 @@ class Zones extends Bench {
   /** Returns the member events of that time. */
   run(ms: number, isDone = () => false): string[] {
     this.requests.length = 0
-    for (const end = this.now + ms; this.machine.nextDeadline()!.at <= end && !isDone(); ) {
+    for (const end = this.now + ms; this.machine.nextDeadline()!.at <= end && !isDone();) {
       this.now = Math.max(this.now, this.machine.nextDeadline()!.at)
       this.answer(this.give({ kind: 'deadline' }))
     }

@@ -81,7 +81,7 @@ export class PatchedFile {
     this.#expected = undefined
     await this.#use(this.#spare, 'r+', async (file) => {
       for (const { position, bytes } of [...this.#pending, ...patches])
-        for (let done = 0; done < bytes.length; )
+        for (let done = 0; done < bytes.length;)
           done += (await file.writev!([bytes.subarray(done)], position + done)).bytesWritten
       await file.sync()
     })

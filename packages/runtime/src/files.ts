@@ -14,7 +14,7 @@ export function readAtMost(source: string | 0, maxBytes: number): Buffer {
   const descriptor = source === 0 ? 0 : openSync(source, 'r')
   try {
     const chunks: Buffer[] = []
-    for (let sizeBytes = 0; ; ) {
+    for (let sizeBytes = 0; ;) {
       const chunk = Buffer.alloc(Math.min(64 * 1024, maxBytes - sizeBytes + 1))
       const readBytes = readSync(descriptor, chunk, 0, chunk.length, null)
       if (readBytes === 0) return Buffer.concat(chunks)

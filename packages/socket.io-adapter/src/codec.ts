@@ -111,7 +111,7 @@ export function decode(body: Uint8Array): readonly Message[] {
   const messages: { readonly target: Target | undefined; readonly parts: (string | Buffer)[] }[] = []
   const bytes = bytesOf(body)
   let target: Target | undefined
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     const kind = bytes[offset]!
     const start = offset + HEADER_BYTES
     offset = start + bytes.readUInt32BE(offset + 1)

@@ -293,7 +293,7 @@ it('the transport keeps reading packets while a stream saturates the event loop'
           // After 200 quickly read chunks, the kernel has enlarged the receive buffer, so a large backlog can build up.
           if (++chunks < 200) return
           if (chunks === 200) socket.send('hi', parseAddress(bound)!.port, '127.0.0.1')
-          for (const busyUntil = performance.now() + 1; performance.now() < busyUntil; );
+          for (const busyUntil = performance.now() + 1; performance.now() < busyUntil;);
         },
         onEnd: () => {},
         onClose: () => {},

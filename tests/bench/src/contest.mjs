@@ -46,7 +46,7 @@ const LEAST_TIMES = 10
 async function warmUp({ sides }, ms) {
   for (const side of Object.values(sides)) {
     let done = 0
-    for (let spentMs = 0; spentMs < ms || (done < LEAST_TIMES && spentMs < 10 * ms); ) {
+    for (let spentMs = 0; spentMs < ms || (done < LEAST_TIMES && spentMs < 10 * ms);) {
       const times = Math.max(1, done)
       spentMs += ((await side(times)) * times) / 1e6
       done += times

@@ -53,7 +53,7 @@ let sink = 0
 export function time(item: Item, count: number): number {
   const { renewal } = item
   let spent = 0
-  for (let left = count; left > 0; ) {
+  for (let left = count; left > 0;) {
     const turn = renewal ? Math.min(left, renewal.every) : left
     if (renewal) {
       renewal.renew(turn)

@@ -38,7 +38,7 @@ function messageOf(kind: 'range' | 'txn' | 'watch', revision: number, values: re
 }
 
 async function* inPieces(random: Random, bytes: Uint8Array): AsyncGenerator<Buffer, void> {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const size = 1 + random.below(random.oneIn(4) ? 6 : bytes.length)
     yield Buffer.from(bytes.subarray(at, at + size))
     at += size

@@ -120,7 +120,7 @@ export async function startEtcdCluster(version: EtcdVersion, canIsolate: boolean
   return {
     members,
     async roles() {
-      for (const deadline = performance.now() + ELECTION_TIMEOUT_MS; performance.now() < deadline; ) {
+      for (const deadline = performance.now() + ELECTION_TIMEOUT_MS; performance.now() < deadline;) {
         const isLeader = await Promise.all(members.map((member) => metricOf(member, 'etcd_server_is_leader')))
         const leader = members[isLeader.indexOf(1)]
         const [first, second] = members.filter((member) => member !== leader)

@@ -38,7 +38,7 @@ function valuesOf(snapshot: Buffer, field: number): (string | number)[] {
     return snapshot.subarray(at - length, at)
   }
   while (at < snapshot.length - 4)
-    for (const end = take(4).readUInt32BE() + at; at < end; ) {
+    for (const end = take(4).readUInt32BE() + at; at < end;) {
       const tag = varint()
       const value = tag % 8 === 0 ? varint() : String(take(tag % 8 === 2 ? varint() : 4))
       if (tag >> 3 === field) values.push(value)

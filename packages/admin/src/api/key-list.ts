@@ -37,7 +37,7 @@ export interface KeyRange {
  */
 export function* entriesInSteps(kv: AdminKv, { prefix, after }: KeyRange): Generator<KvEntryInfo | undefined, void> {
   while (!kv.indexKeys(NAMES_PER_STEP)) yield undefined
-  for (let last: string | undefined = after; last !== undefined; ) {
+  for (let last: string | undefined = after; last !== undefined;) {
     const names = kv.keysAfter(prefix, last, NAMES_PER_STEP)
     for (const name of names) yield kv.info(name)
     last = names.at(-1)

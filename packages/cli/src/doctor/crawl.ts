@@ -101,7 +101,7 @@ class Crawler implements Crawl {
       seeds.flatMap(({ addresses }) => addresses),
       'seed',
     )
-    for (let count = 0; count < this.#queried.size; ) {
+    for (let count = 0; count < this.#queried.size;) {
       count = this.#queried.size
       await this.#queryAll([...this.#listed.keys()], 'member')
       if (count === this.#queried.size) await this.#queryAll(this.#hostsWithoutMember(), 'instance')

@@ -423,7 +423,7 @@ export function* encodeSnapshotInSteps(pairs: readonly EncodedPair[], takenAt: U
   bytes.set(snapshotHeader(takenAt, stateBytes))
   let offset = HEADER_BYTES
   let checksum = crc32(bytes.subarray(0, offset))
-  for (let end = 0; end < pairs.length; ) {
+  for (let end = 0; end < pairs.length;) {
     const start = end
     if (start > 0) yield
     for (let size = 0; size < STEP_BYTES && end < pairs.length; end++) size += pairs[end]!.length

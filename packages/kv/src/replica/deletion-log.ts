@@ -173,7 +173,7 @@ export class DeletionLog {
     if (!isValidLog(encoded)) return new Uint8Array(encoded)
     const kept: Uint8Array[] = []
     let keptFrom = 0
-    for (let offset = TIME_BYTES, index = -1; offset < encoded.length; ) {
+    for (let offset = TIME_BYTES, index = -1; offset < encoded.length;) {
       const known = encoded[offset] === index ? undefined : this.#buckets.get(encoded[offset]!)
       index = encoded[offset]!
       if (known?.bytes.subarray(0, known.length).equals(encoded.subarray(offset, offset + known.length))) {

@@ -61,7 +61,7 @@ const countBefore = (keys: readonly string[], key: string): number => countLeadi
 /** Counts, by binary search, the leading indexes for which `holds` is true. */
 export function countLeading(length: number, holds: (index: number) => boolean): number {
   let low = 0
-  for (let high = length; low < high; ) {
+  for (let high = length; low < high;) {
     const middle = (low + high) >>> 1
     if (holds(middle)) low = middle + 1
     else high = middle

@@ -23,7 +23,7 @@ export function joinLists(lists: readonly Uint8Array[]): Uint8Array {
 export function* splitList(bytes: Uint8Array, count: number): Generator<Uint8Array, void> {
   const { length, start } = headerOf(bytes)
   const scan = new Scan(bytes, start, invalidValue)
-  for (let left = length; left > 0; ) {
+  for (let left = length; left > 0;) {
     const begin = scan.offset
     const taken = Math.min(left, count)
     for (let index = 0; index < taken; index++) scan.value(1)

@@ -117,7 +117,7 @@ export function alertmanagerStateRelay(
  */
 function splitState(state: Uint8Array): Uint8Array[] | undefined {
   const parts: Uint8Array[] = []
-  for (let offset = 0; offset < state.length; ) {
+  for (let offset = 0; offset < state.length;) {
     if (state[offset++] !== FIRST_BYTE || parts.length === MAX_FORWARDED_PARTS) return undefined
     let length = 0
     for (let shift = 0; ; shift += 7) {

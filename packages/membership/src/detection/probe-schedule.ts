@@ -81,7 +81,7 @@ export class ProbeTargets {
    */
   #nextInOrder(): PeerIndex {
     const { table, policy } = this.#context
-    for (let checked = 0, passes = 0; passes < 2; ) {
+    for (let checked = 0, passes = 0; passes < 2;) {
       if (!policy.trueStagger && checked >= table.size) return NO_PEER
       const index = this.#order.next(table.capacity)
       if (index === undefined) {

@@ -92,7 +92,7 @@ export class TransmitTier<Item extends Sized<Item>> {
   /** Returns the index or insertion point of the large item with this size and ID. */
   #largeAt(sizeBytes: number, id: number): number {
     let low = 0
-    for (let high = this.#large.length; low < high; ) {
+    for (let high = this.#large.length; low < high;) {
       const middle = (low + high) >>> 1
       const other = this.#large[middle]!
       if (other.sizeBytes !== sizeBytes ? other.sizeBytes > sizeBytes : other.id > id) low = middle + 1

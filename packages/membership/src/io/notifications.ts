@@ -91,7 +91,7 @@ export class Notifications {
     this.#scheduled = false
     if (this.#delivering) return
     this.#delivering = true
-    for (let spent = 0; spent < NOTIFICATIONS_PER_TURN; ) {
+    for (let spent = 0; spent < NOTIFICATIONS_PER_TURN;) {
       spent += (this.#waiting.first?.count ?? 1) > 1 ? MESSAGE_WEIGHT : 1
       if (!this.#deliverOne()) break
     }

@@ -82,7 +82,7 @@ export class EndpointIndex {
     for (const first of old) {
       let last = NONE
       for (let index = first; index !== NONE; index = this.#next[index]!) last = index
-      for (let index = last; index !== NONE; ) {
+      for (let index = last; index !== NONE;) {
         const previous = this.#previous[index]!
         this.#link(index)
         index = previous

@@ -115,7 +115,7 @@ export class NameIndex {
     this.#heads = new Int32Array(chains).fill(NONE)
     this.#shift = 32 - Math.log2(chains)
     for (const first of old)
-      for (let index = first; index !== NONE; ) {
+      for (let index = first; index !== NONE;) {
         const next = this.#next[index]!
         if (isHashNew) this.#hashes[index] = this.#hash(this.#names[index]!)
         this.#link(index)

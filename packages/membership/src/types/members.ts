@@ -275,7 +275,7 @@ export class Circle {
     const positions = this.#positions
     const own = this.#positionOf(table, table.selfIndex)
     let low = 0
-    for (let high = positions.length; low < high; ) {
+    for (let high = positions.length; low < high;) {
       const middle = (low + high) >>> 1
       if (positions[middle]! <= own) low = middle + 1
       else high = middle

@@ -129,7 +129,7 @@ export class Inbox<Source extends { readonly member: string }> {
     if (this.#isDraining || this.isEmpty) return
     this.#isDraining = true
     try {
-      for (let isMoving = true; isMoving; ) {
+      for (let isMoving = true; isMoving;) {
         isMoving = false
         for (const [member, backlog] of Array.from(this.#backlogs))
           if (this.#deliverNext(member, backlog)) isMoving = true

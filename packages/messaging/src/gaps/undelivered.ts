@@ -133,7 +133,7 @@ export class Undelivered {
 function countMessages(frames: Uint8Array): number {
   let count = 0
   for (const frame of readFrames(frames)?.frames ?? [])
-    if (frame.kind === 'topic') for (const reader = new TopicReader(frame.body); reader.next(); ) count++
+    if (frame.kind === 'topic') for (const reader = new TopicReader(frame.body); reader.next();) count++
     else count += frame.kind === 'messages' ? frame.count : 1
   return Math.max(1, count)
 }

@@ -136,7 +136,7 @@ export class Routes {
   unsentCount(member: string): number {
     let count = 0
     for (const { frame, done } of this.#routes.get(member)?.held ?? [])
-      if (!done) for (const reader = new TopicReader(frame.subarray(FRAME_HEADER_BYTES)); reader.next(); ) count++
+      if (!done) for (const reader = new TopicReader(frame.subarray(FRAME_HEADER_BYTES)); reader.next();) count++
     return count
   }
 

@@ -62,7 +62,7 @@ export class RecordReader {
 
   /** Passes each complete record to `take`. Returns false for invalid input, after which it must not be called. */
   read(chunk: Uint8Array, take: (type: number, pieces: Uint8Array[], length: number) => void): boolean {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const piece = chunk.subarray(at, at + this.#missing)
       if (this.#part === 'body') this.#pieces.push(this.#decipher?.update(piece) ?? piece)
       else if (this.#part === 'header') this.#header.set(piece, HEADER_BYTES - this.#missing)

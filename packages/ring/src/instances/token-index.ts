@@ -75,7 +75,7 @@ class SpreadTokens implements TokenIndex {
     const starts = new Int32Array(before.length)
     let gone = 0
     let come = 0
-    for (let bucket = 0; bucket < starts.length; ) {
+    for (let bucket = 0; bucket < starts.length;) {
       // All buckets up to the next added or removed token shift by the same offset.
       const end = Math.min(bucketOf(removed, gone, shift), bucketOf(added, come, shift), starts.length - 1)
       const drift = come - gone

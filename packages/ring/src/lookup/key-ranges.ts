@@ -206,7 +206,7 @@ export function movedRanges(
 function compare(before: readonly Worker[], after: readonly Worker[]): MovedRange[] {
   const [old, now] = [new WorkRing(before), new WorkRing(after)]
   const moved: MovedRange[] = []
-  for (let start = 0; start < RING_SIZE; ) {
+  for (let start = 0; start < RING_SIZE;) {
     const end = Math.min(old.arcEnd, now.arcEnd)
     const [from, to] = [old.owner, now.owner]
     const last = moved.at(-1)

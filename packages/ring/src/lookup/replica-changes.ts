@@ -48,7 +48,7 @@ export class Holders {
     let open: Mutable<MovedRange>[] = []
     let start = 0
     for (const [first, last] of candidates)
-      for (start = Math.max(start, first); start <= last; ) {
+      for (start = Math.max(start, first); start <= last;) {
         const end = Math.min(arcEnd(old, start), arcEnd(now, start), last)
         open = replacements(replicasAt(old, start, rules), replicasAt(now, start, rules)).map(([from, to]) => {
           const same = open.find((range) => range.end === start - 1 && range.from === from && range.to === to)

@@ -177,7 +177,7 @@ export class Pull {
     const time = { timeoutMs: READ_TIMEOUT_MS, signal: this.#signal }
     const read = (bounds: number[] | null) =>
       droppable(link.call(source, 'read', { cursor, bounds }, this.#layout, time))
-    for (let next = read([...rangesOfGroups(groups).bounds]); ; ) {
+    for (let next = read([...rangesOfGroups(groups).bounds]); ;) {
       this.#readCount++
       const batch = await next.catch((error: unknown) =>
         codeOf(error) === 'INSTANCE_UNREACHABLE' ? 'empty' : undefined,

@@ -79,7 +79,7 @@ const isStopped = ({ outcome }: Attempt): boolean => outcome === 'stopped'
 
 function includesSorted(numbers: readonly number[], wanted: number): boolean {
   let low = 0
-  for (let high = numbers.length; low < high; ) {
+  for (let high = numbers.length; low < high;) {
     const middle = (low + high) >> 1
     if (numbers[middle]! < wanted) low = middle + 1
     else high = middle

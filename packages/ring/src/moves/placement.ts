@@ -97,7 +97,7 @@ export class Placement {
     if (epoch < (this.seats.get(id)?.since ?? 0)) return false // mutant: since-refill
     const isHeld = ({ current, future }: Replicas): boolean => current.includes(id) || (!isRead && future.includes(id))
     const heldIn = ({ groups }: Placement): KeyRanges => rangesOfGroups(groups.filter(isHeld))
-    for (let placement: Placement = this; placement.layout.epoch > epoch; ) {
+    for (let placement: Placement = this; placement.layout.epoch > epoch;) {
       placement.#previous ??= beforeStep(placement.layout)
       if (placement.#previous === undefined) return false
       placement = Placement.of(placement.#previous)

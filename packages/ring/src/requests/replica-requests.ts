@@ -419,7 +419,7 @@ class FanOut {
   async #retry(instance: InstanceView, body: unknown, counts: boolean, firstError: unknown): Promise<unknown> {
     const { mayBeNew, system } = this.#source
     const until = this.#monitored.startedAtMs + this.#timeoutMs
-    for (let error = firstError; ; ) {
+    for (let error = firstError; ;) {
       if (codeOf(error) !== 'INSTANCE_UNREACHABLE' || until - system.now() <= RETRY_MS || !mayBeNew(instance))
         throw error
       await pause(system, RETRY_MS, this.#requests.signal)

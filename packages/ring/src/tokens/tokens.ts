@@ -143,7 +143,7 @@ export class SpreadTable {
     const aside: number[] = []
     let donorCount = instance
     let got = 0
-    for (let at = 0; at < SPREAD_TOKENS; ) {
+    for (let at = 0; at < SPREAD_TOKENS;) {
       const share = Math.floor((target - got) / (SPREAD_TOKENS - at))
       const step = share - (share % MAX_SPREAD_ZONES)
       if (donorCount === 0)

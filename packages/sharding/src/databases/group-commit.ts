@@ -24,7 +24,7 @@ export function groupCommits<Write extends { readonly state: Uint8Array }, Resul
     disarm = undefined
     while (waiting.length > 0) {
       const group = [waiting.shift()!]
-      for (let bytes = group[0]![0].state.length; waiting.first && group.length < MAX_GROUP_ROWS; ) {
+      for (let bytes = group[0]![0].state.length; waiting.first && group.length < MAX_GROUP_ROWS;) {
         bytes += waiting.first[0].state.length
         if (bytes > MAX_GROUP_BYTES) break
         group.push(waiting.shift()!)

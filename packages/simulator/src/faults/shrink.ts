@@ -34,7 +34,7 @@ export function shrink(start: Scenario, fails: (scenario: Scenario) => boolean, 
     onProgress?.(best, trials)
     return true
   }
-  for (let before = ''; before !== JSON.stringify(best) && trials < most; ) {
+  for (let before = ''; before !== JSON.stringify(best) && trials < most;) {
     before = JSON.stringify(best)
     dropFaults(() => best, accepts)
     dropMembers(() => best, accepts)
@@ -47,7 +47,7 @@ type Accepts = (candidate: Scenario) => boolean
 
 function dropFaults(best: () => Scenario, accepts: Accepts): void {
   for (let size = Math.ceil(best().plan.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
-    for (let at = 0; at < best().plan.length; ) {
+    for (let at = 0; at < best().plan.length;) {
       const plan = best().plan.filter((_, index) => index < at || index >= at + size)
       if (!accepts({ ...best(), plan })) at += size
     }

@@ -134,7 +134,7 @@ export class WriterPool {
 
   /** Starts waiting packets as long as there are free writers. */
   #pump(): void {
-    for (let i = 0; i < this.#waiting.length && this.#hasCapacity; ) {
+    for (let i = 0; i < this.#waiting.length && this.#hasCapacity;) {
       const packet = this.#waiting[i]!
       if (this.#mayStart(packet.to)) {
         this.#waiting.splice(i, 1)

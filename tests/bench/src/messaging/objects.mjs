@@ -101,7 +101,7 @@ async function roundTripRows(run) {
   // The systems take turns, because V8 discards optimized code in a process that is idle for some seconds.
   for (let count = 0; !run.quick && count < WARM_UP_ROUND_TRIPS; count += WARM_UP_TURN)
     await takeTurns(run.pairs, 1, async (pair) => {
-      for (let done = 0; done < WARM_UP_TURN; ) done += (await workloads.roundTrips(pair, ROUND_MS / 10)).count
+      for (let done = 0; done < WARM_UP_TURN;) done += (await workloads.roundTrips(pair, ROUND_MS / 10)).count
     })
   const found = await measure(run, workloads.roundTrips, [...requestSystems, 'tcp'])
   return [

@@ -30,7 +30,7 @@ async function arrivals(network: Network, count: number): Promise<number> {
   const before = await counted(network, 1)
   const { program, args } = network.commandIn(0, process.execPath, ['-e', send])
   await run(program, args)
-  for (let last = await counted(network, 1); ; ) {
+  for (let last = await counted(network, 1); ;) {
     await sleep(100)
     const now = await counted(network, 1)
     if (now === last) return now - before

@@ -41,7 +41,7 @@ export const corpusGroups: readonly { readonly group: Group; readonly share: num
 /** Yields the packets and streams of one group, interleaved. Skips inputs that must not be sent to Go. */
 export function* corpus(group: Group, { seed, packets, streams }: CorpusSize): Generator<CorpusInput> {
   const maker = new Maker(new Chance(seed ^ hashOf(group.id)), group)
-  for (let made = 0; made < packets + streams; ) {
+  for (let made = 0; made < packets + streams;) {
     const input = maker.chance.often(streams / (packets + streams)) ? maker.stream() : maker.packet()
     if (unfit(input.anatomy) !== undefined) continue
     made++

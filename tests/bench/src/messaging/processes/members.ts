@@ -63,7 +63,7 @@ function watch(from: number, count: number, ms: number): string {
 async function write(from: number, count: number, rate: number): Promise<string> {
   const { kv } = nodes[0]!
   const startedAt = now()
-  for (let written = 0; written < count; ) {
+  for (let written = 0; written < count;) {
     const due = Math.min(count, Math.ceil(((now() - startedAt) * rate) / 1000))
     const writes: Promise<unknown>[] = []
     for (; written < due; written++) {

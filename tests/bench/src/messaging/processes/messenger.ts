@@ -72,7 +72,7 @@ async function received(): Promise<string> {
 async function send(count: number): Promise<string> {
   const startedAt = now()
   const open: Promise<unknown>[] = []
-  for (let sent = 0; sent < count; ) {
+  for (let sent = 0; sent < count;) {
     for (const until = Math.min(count, sent + CHUNK); sent < until; sent++) messenger.send(body)
     if (open.push(messenger.taken()) >= OPEN_CHUNKS) await open.shift()
   }

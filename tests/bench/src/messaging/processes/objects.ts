@@ -61,7 +61,7 @@ async function send(ms: number): Promise<string> {
   const startedAt = process.hrtime.bigint()
   const before = sentCount
   const open: Promise<unknown>[] = []
-  for (const until = performance.now() + ms; performance.now() < until; ) {
+  for (const until = performance.now() + ms; performance.now() < until;) {
     for (let index = 0; index < CHUNK; index++) oneWay.send(orderOf(sentCount++))
     if (open.push(oneWay.flush()) >= MAX_OPEN_CHUNKS) await open.shift()
   }
@@ -115,7 +115,7 @@ async function pipeline(ms: number, inFlight: number): Promise<string> {
 
 async function request(ms: number): Promise<string> {
   const waits: number[] = []
-  for (let askedAt = performance.now(), until = askedAt + ms; askedAt < until; ) {
+  for (let askedAt = performance.now(), until = askedAt + ms; askedAt < until;) {
     const id = requestCount++
     assertOrder(await link.request(orderOf(id)), id)
     const answeredAt = performance.now()

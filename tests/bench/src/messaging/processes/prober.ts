@@ -34,7 +34,7 @@ async function ping(address: string, node: string, ms: number): Promise<string> 
     socket.send(packet, port, host)
   }
   const isAnswered = (): boolean => sentAt.every((_, seqNo) => seqNo in waits)
-  for (const ended = performance.now(); !isAnswered() && performance.now() - ended < LOST_MS; ) await sleep(EVERY_MS)
+  for (const ended = performance.now(); !isAnswered() && performance.now() - ended < LOST_MS;) await sleep(EVERY_MS)
   socket.close()
   return quantiles(sentAt.map((_, seqNo) => waits[seqNo] ?? LOST_MS * 1e6)).join(' ')
 }

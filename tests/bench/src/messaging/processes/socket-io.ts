@@ -76,7 +76,7 @@ function connect(address: string): Promise<void> {
 async function emit(count: number, singly: boolean): Promise<string> {
   const startedAt = process.hrtime.bigint()
   const open: Promise<unknown>[] = []
-  for (let sent = 0; sent < count; ) {
+  for (let sent = 0; sent < count;) {
     for (const until = Math.min(count, sent + CHUNK); sent < until; sent++) {
       server.emit('message', text)
       if (singly) await nextTurn()

@@ -21,7 +21,7 @@ export function disjoint<Line extends Spanning>(lines: readonly Line[]): Line[] 
 
 /** Yields the ranges of seeds that `known` does not cover, each of at most `longest` seeds. `to` may be infinite. */
 export function* gaps([from, to]: Span, known: readonly Spanning[], longest: number): Generator<Span, void> {
-  for (let first = from; first <= to; ) {
+  for (let first = from; first <= to;) {
     const there = known.find(({ seeds }) => seeds[0] <= first && first <= seeds[1])
     if (there) {
       first = there.seeds[1] + 1

@@ -38,7 +38,7 @@ function service(seed = 1) {
     anyBackend: () => backends[Math.floor(random() * backends.length)],
     /** Advances time until the condition holds, and fails if that takes longer than `limitMs`. */
     async until(condition: () => boolean, limitMs: number): Promise<void> {
-      for (const endMs = world.now + limitMs; !condition() && world.now < endMs; ) await advance(world, 20)
+      for (const endMs = world.now + limitMs; !condition() && world.now < endMs;) await advance(world, 20)
       expect(condition()).toBe(true)
     },
   }

@@ -37,7 +37,7 @@ describe.each([1, -24, ...nightlyOnly(24, -1)])('a wall-clock jump of %i hours',
       [-hours * HOUR_MS, 1.5 * MINUTE_MS],
     ] as const) {
       for (const host of hosts) cluster.hosts.all[host]!.jumpClock(byMs)
-      for (let atMs = 0; atMs < watchedMs; ) {
+      for (let atMs = 0; atMs < watchedMs;) {
         expectWhole(cluster)
         const stepMs = atMs < 2000 ? 100 : 7000
         await cluster.wait(stepMs)

@@ -21,7 +21,7 @@ export async function run(subject: Subject, script: Script): Promise<Trace> {
     arrivals.sort((a, b) => a.atMs - b.atMs)
     return said.nowMs
   }
-  for (let now = take(subject.born); now + CLOCK_MS < script.untilMs; ) {
+  for (let now = take(subject.born); now + CLOCK_MS < script.untilMs;) {
     const due = arrivals[0]
     if (due === undefined || due.atMs > now + CLOCK_MS)
       now = take(await subject.advance(Math.min(due?.atMs ?? Infinity, script.untilMs)))
