@@ -25,13 +25,11 @@ interface SchemaIssue {
 }
 
 type SchemaResult<Output> =
-  | { readonly value: Output; readonly issues?: undefined }
-  | { readonly issues: readonly SchemaIssue[] }
+  { readonly value: Output; readonly issues?: undefined } | { readonly issues: readonly SchemaIssue[] }
 
 /** The parsed value, or a description of why the schema rejected the input. */
 export type Validation<Output> =
-  | { readonly ok: true; readonly value: Output }
-  | { readonly ok: false; readonly problem: string }
+  { readonly ok: true; readonly value: Output } | { readonly ok: false; readonly problem: string }
 
 export function isStandardSchema(value: unknown): value is StandardSchema {
   // ArkType's schemas are functions.

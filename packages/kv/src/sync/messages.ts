@@ -27,8 +27,7 @@ export type Check =
 
 /** `immediate` pairs are merged before the next frame is read, and `queued` ones before the next check is answered. */
 export type SyncMessage =
-  | { readonly type: 'immediate' | 'queued'; readonly pairs: Uint8Array }
-  | (Check & { readonly id: number })
+  { readonly type: 'immediate' | 'queued'; readonly pairs: Uint8Array } | (Check & { readonly id: number })
 
 /** Encodes a message as one or more store messages. */
 export function* fragmentsOf(message: SyncMessage): Generator<Uint8Array, void> {

@@ -15,8 +15,7 @@ export type InterfaceTable = Readonly<Record<string, readonly InterfaceAddress[]
 
 /** The selected address, or a message to append to the option's name. */
 export type Selection =
-  | { readonly ip: string; readonly problem?: undefined }
-  | { readonly ip?: undefined; readonly problem: string }
+  { readonly ip: string; readonly problem?: undefined } | { readonly ip?: undefined; readonly problem: string }
 
 interface LocalAddress {
   readonly name: string

@@ -65,7 +65,7 @@ let made = 0
 async function round(call: (n: number) => unknown): Promise<number> {
   const [first, startNs] = [made, cpuNs()]
   // The turns start small, so that a slow call does not overrun the round.
-  for (let size = 1; cpuNs() - startNs < ROUND_NS; )
+  for (let size = 1; cpuNs() - startNs < ROUND_NS;)
     for (
       const endMs = performance.now() + CPU_READING_INTERVAL_MS;
       performance.now() < endMs;

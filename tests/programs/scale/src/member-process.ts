@@ -37,9 +37,7 @@ export interface Report {
 export type Question = 'reset' | 'stop' | 'report'
 /** A message from a child process. */
 export type Answer =
-  | { readonly type: 'up'; readonly address: string }
-  | { readonly type: 'done' }
-  | ({ readonly type: 'report' } & Report)
+  { readonly type: 'up'; readonly address: string } | { readonly type: 'done' } | ({ readonly type: 'report' } & Report)
 
 const VALUES = 'scale/values'
 const RING = 'scale/ring'
