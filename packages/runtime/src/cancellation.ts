@@ -1,4 +1,5 @@
 /** Helpers for promises that callers need not await, and for abort signals with many callbacks. */
+import { brandValue } from './copies.ts'
 import { textProperty } from './thrown.ts'
 
 /**
@@ -13,10 +14,14 @@ export function droppable<T>(promise: Promise<T>): Promise<T> {
  * The reason with which a call that has settled cancels its surplus requests. They resolve with it, because an error
  * that nobody sees would cost more than the request.
  */
-export const NOT_NEEDED: unique symbol = Symbol('the response is no longer needed')
+export const NOT_NEEDED: unique symbol = Symbol.for('hearsay.notNeeded')
 
 /** Cancels the requests of one call. Creating an `AbortSignal` and listening to it costs more than a request. */
 export class Cancellation {
+  static {
+    brandValue(Cancellation, 'Cancellation')
+  }
+
   aborted = false
   reason: unknown
   readonly #callbacks: ((() => void) | undefined)[] = []
@@ -46,7 +51,7 @@ export class Cancellation {
   }
 
   #abortSignal(): void {
-    this.#controller?.abort(this.reason === NOT_NEEDED ? NOT_NEEDED.description : this.reason)
+    this.#controller?.abort(this.reason === NOT_NEEDED ? 'the response is no longer needed' : this.reason)
   }
 }
 

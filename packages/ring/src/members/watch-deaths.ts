@@ -9,6 +9,7 @@ import {
   internal,
   loggerWith,
   mustWithoutValue,
+  processWide,
   required,
 } from '@hearsay/runtime/internal'
 import { invalidOptions, RingError } from '../errors.ts'
@@ -110,7 +111,7 @@ const eventOfStatus = { alive: 'join', suspect: 'suspect', dead: 'fail', left: '
  */
 const watched = new WeakSet<object>()
 
-const silencesByStore = new WeakMap<object, MemberSilences>()
+const silencesByStore = processWide('ring.silences', () => new WeakMap<object, MemberSilences>())
 
 /** Returns the silences of a store's cluster, so that a ring without `deaths` can date paused heartbeats too. */
 export const silencesFor = (store: RingStore): MemberSilences | undefined => silencesByStore.get(store)
