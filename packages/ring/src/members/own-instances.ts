@@ -10,6 +10,7 @@ import type { InstanceDesc } from '../instances/instance-desc.ts'
 import { ENDED_MARK, type MemberMarks, markIn, withMark } from '../instances/marks.ts'
 import { nextSecond, ringDesc } from '../instances/merge-and-tombstones.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
+import { DEFAULT_HEARTBEAT_TIMEOUT_MS, settingsIn } from '../instances/stated-settings.ts'
 import type { RingStore } from '../options/ring-options.ts'
 import type { RingSystem } from '../system.ts'
 
@@ -121,12 +122,16 @@ export class OwnInstances {
       if (!this.#isStale(key, id, entry, ownMark)) return
       // A previous process's instance is flagged as dead. One that this process stopped is unlinked from the member and
       // times out.
-      const marked = withMark(entry.versions, this.#claims.has(claimName(key, id)) ? undefined : ENDED_MARK)
-      const versions = withPause(marked, 0)
+      const hasRunHere = this.#claims.has(claimName(key, id))
+      const versions = withPause(withMark(entry.versions, hasRunHere ? undefined : ENDED_MARK), 0)
+      // A previous process may have stopped at any time in its pause. It must neither become healthy again, nor be
+      // forgotten early, so it counts as just timed out.
+      const timeoutMs = settingsIn(entry.versions)?.heartbeatTimeoutMs ?? DEFAULT_HEARTBEAT_TIMEOUT_MS
+      const stoppedForMs = hasRunHere ? CHECK_DELAY_MS : timeoutMs + 1000
       // Use the smallest timestamp that supersedes the entry and its implied heartbeats, because the current time would
       // look like a fresh heartbeat.
       const wallNow = this.#system.wallNow()
-      const lastSecond = Math.floor(impliedHeartbeatMs(entry, wallNow - CHECK_DELAY_MS, undefined) / 1000)
+      const lastSecond = Math.floor(impliedHeartbeatMs(entry, wallNow - stoppedForMs, undefined) / 1000)
       const timestamp = Math.min(lastSecond + 1, nextSecond(entry.timestamp, wallNow))
       corrections.push([id, entry.with({ versions, timestamp })])
     })
