@@ -248,11 +248,16 @@ export class Registration {
       isAwaited: () => this.#isLeaving || !this.#joining.isSettled,
     })
     const heartbeatNow = (): void => this.#driver?.input({ kind: 'clock-jumped' })
+    const isPaused = (): boolean => this.#entry !== undefined && pauseOf(this.#entry) > 0
     this.#unwatch = [
       watchClockJumps(system, heartbeatNow),
       this.#predecessors?.watch(heartbeatNow),
       deaths?.marks?.cluster?.watchReaders(() => {
-        if (this.#entry && pauseOf(this.#entry) > 0) heartbeatNow()
+        if (isPaused()) heartbeatNow()
+      }),
+      // A removal from the other side of a healed partition wins against a paused heartbeat, but not against a new one.
+      deaths?.marks?.cluster?.watch(key, (hasRingChanged) => {
+        if (hasRingChanged && isPaused() && store.get(key, ringDesc)?.get(instance.id) === undefined) heartbeatNow()
       }),
     ]
     this.#watchFirstMerge(heartbeatNow)

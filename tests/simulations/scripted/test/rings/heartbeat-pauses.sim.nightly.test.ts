@@ -83,3 +83,43 @@ it('writes every heartbeat while a member reads rings without following membersh
   await cluster.wait(60_000)
   expect(cluster.oldestWrittenMs(first!)).toBeGreaterThan(30_000)
 })
+
+it('keeps a crashed instance unhealthy when its member restarts without joining', async () => {
+  const cluster = await LargeRing.of(33)
+  const [reader] = cluster.workers
+  await cluster.wait(20_000)
+  // The latest heartbeat has the longest part of its pause ahead.
+  const [id] = [...reader!.node.kv.get('workers', ringDesc)!]
+    .filter(([name]) => name !== 'w0')
+    .sort(([, a], [, b]) => Number(b.timestamp) - Number(a.timestamp))[0]!
+  cluster.crash(id)
+  await cluster.wait(75_000)
+  await cluster.start(id, reader)
+  await cluster.wait(3000)
+  expect(reader!.ring.view().instance(id)).toMatchObject({ isHeartbeatHealthy: false })
+})
+
+it.each([
+  { cutOffCount: 1, toleratedMs: 0 },
+  { cutOffCount: 2, toleratedMs: 1000 },
+])('keeps running instances when $cutOffCount return from a long partition', async ({ cutOffCount, toleratedMs }) => {
+  const cluster = await LargeRing.of(35, 1, { autoForgetAfterMs: 120_000 })
+  const majority = cluster.workers.slice(0, -cutOffCount)
+  const { ring } = majority[0]!
+  for (const each of cluster.workers.slice(-cutOffCount)) cluster.isolate(each, majority)
+  await cluster.wait(160_000)
+  expect(ring.instances()).toHaveLength(majority.length)
+  const removed: string[] = []
+  void (async () => {
+    for await (const { left } of ring.changes({ initial: false })) removed.push(...left)
+  })()
+  cluster.network.heal()
+  let incompleteMs = 0
+  for (let step = 0; step < 400; step++) {
+    await cluster.wait(100)
+    if (majority.some(({ node }) => ring.view().instance(node.name) === undefined)) incompleteMs += 100
+  }
+  expect(incompleteMs).toBeLessThanOrEqual(toleratedMs)
+  if (toleratedMs === 0) expect(removed).toEqual([])
+  expect(ring.working()).toHaveLength(35)
+})
