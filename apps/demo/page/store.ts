@@ -53,11 +53,11 @@ export function showStore({ store, members, settings }: DemoJson): void {
   showKeys(store.keys)
 }
 
-function fateOf({ holders, from, to, lost, unreadable }: KeyJson): string {
-  if (lost > 0) return `${counted(lost, 'write')} lost`
-  if (unreadable > 0) return holders.length > 0 ? 'no quorum' : 'no copy left'
-  if (to.length === 0) return from.length > 0 ? `was on ${from.join(', ')}` : ''
-  return `${from.join(', ')} → ${to.join(', ')}`.trim()
+function fateOf({ from, to, lost, unreadable }: KeyJson): string {
+  const move = to.length > 0 ? `${from.join(', ')} → ${to.join(', ')}`.trim() : ''
+  if (lost > 0) return move ? `${move}, ${count(lost)} lost` : `${counted(lost, 'write')} lost`
+  if (unreadable > 0) return 'no quorum'
+  return move || (from.length > 0 ? `was on ${from.join(', ')}` : '')
 }
 
 function changeOf({ isStarted, change, move, keys }: StoreJson): string {
@@ -77,7 +77,7 @@ function changeOf({ isStarted, change, move, keys }: StoreJson): string {
 
 /** Says why the store cannot serve or move keys, and what helps. */
 function troubleOf({ isStarted, ring, blockers, unreadable }: StoreJson, isSplit: boolean): string {
-  if (isStarted && !ring) return 'No member is running, so no write can be checked. Restart two, which is a quorum.'
+  if (isStarted && !ring) return 'No member is running. Restart two, which is a quorum.'
   const reads = unreadable > 0 ? `No quorum for ${counted(unreadable, 'key')}: reads and writes fail. ` : ''
   if (isSplit && (reads !== '' || blockers.length > 0)) return `${reads}Heal the network.`
   if (blockers.length > 0)

@@ -28,6 +28,14 @@ describe('the ledger', () => {
     expect(ledger.tally()).toMatchObject({ lost: 1, unreadable: 1 })
   })
 
+  it('counts the writes to a key without a copy as lost, although its read fails', async () => {
+    const ledger = new Ledger()
+    await ledger.write(acknowledging, 'fig')
+    await ledger.check(having(1), 'fig')
+    await ledger.check(failing, 'fig', () => false)
+    expect(ledger.tally()).toEqual({ acknowledged: 1, readBack: 0, lost: 1, unreadable: 1 })
+  })
+
   it('expects neither a write that failed, nor one that was acknowledged during the read', async () => {
     const ledger = new Ledger()
     await ledger.write(failing, 'fig')

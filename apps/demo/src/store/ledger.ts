@@ -6,19 +6,19 @@ const MAX_WRITES = 50_000
 
 interface KeyRecord {
   readonly acknowledged: number[]
-  /** Number of acknowledged writes that the latest successful read has found, and that it has not. */
+  /** Number of acknowledged writes that the latest conclusive check has found, and that it has not. */
   foundCount: number
   lostCount: number
-  /** Whether the latest read has failed. That says nothing about the key's writes. */
+  /** Whether the latest read has failed. That alone says nothing about the key's writes. */
   isUnreadable: boolean
 }
 
 /** The figures of one key, or of all. */
 export interface Tally {
   readonly acknowledged: number
-  /** Acknowledged writes that the latest successful read of their key has found. */
+  /** Acknowledged writes that the latest conclusive check of their key has found. */
   readonly readBack: number
-  /** Acknowledged writes that the latest successful read of their key has not found. */
+  /** Acknowledged writes that the latest conclusive check of their key has not found. */
   readonly lost: number
   /** Number of keys whose latest read has failed. */
   readonly unreadable: number
@@ -40,13 +40,16 @@ export class Ledger {
     )
   }
 
-  /** Reads a key, and compares it with the writes that were acknowledged before the read began. */
-  async check(client: Pick<StoreClient, 'read'>, key: string): Promise<void> {
+  /**
+   * Reads a key, and compares it with the writes that were acknowledged before the read began. A read that fails is
+   * conclusive only if no process has a copy of the key.
+   */
+  async check(client: Pick<StoreClient, 'read'>, key: string, hasCopy = (): boolean => true): Promise<void> {
     const record = this.#recordOf(key)
     const expected = new Set(record.acknowledged)
     const found = await client.read(key).catch(() => undefined)
     record.isUnreadable = found === undefined
-    if (found === undefined) return
+    if (found === undefined && hasCopy()) return
     record.lostCount = expected.difference(new Set(found)).size
     record.foundCount = expected.size - record.lostCount
   }

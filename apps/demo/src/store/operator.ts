@@ -121,7 +121,7 @@ export class StoreOperator {
     if (this.ring && this.ring.status?.move === undefined && this.#members.every((each) => this.#isSettled(each)))
       this.#settle()
     const { lost } = this.ledger.tally()
-    if (lost > 0 && this.#loggedLostCount === 0) this.#log.add('a read lacks acknowledged writes: data is lost')
+    if (lost > 0 && this.#loggedLostCount === 0) this.#log.add('the store has lost acknowledged writes')
     this.#loggedLostCount = lost
   }
 
@@ -179,7 +179,7 @@ export class StoreOperator {
     let pauseMs = (WRITE_INTERVAL_MS * index) / storeKeys.length
     for (; !this.#isClosed; pauseMs = WRITE_INTERVAL_MS) {
       await this.ledger.write(this.#client, key)
-      await this.ledger.check(this.#client, key)
+      await this.ledger.check(this.#client, key, () => this.holders.some(({ replica }) => replica.keys.includes(key)))
       await sleep(pauseMs)
     }
   }
