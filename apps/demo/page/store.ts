@@ -49,7 +49,7 @@ export function showStore({ store, members, settings }: DemoJson): void {
   const trouble = troubleOf(store, isSplit) || (techniqueOf(settings) ? '' : STALE_RING)
   say(byId('store-trouble'), trouble)
   byId('store-notice').hidden = trouble === ''
-  byId('accept-loss').hidden = store.blockers.length === 0 || isSplit
+  byId('accept-loss').hidden = store.blockers.length === 0
   showKeys(store.keys)
 }
 
@@ -76,10 +76,10 @@ function changeOf({ isStarted, change, move, keys }: StoreJson): string {
 }
 
 /** Says why the store cannot serve or move keys, and what helps. */
-function troubleOf({ isStarted, ring, blockers, unreadable }: StoreJson, isSplit: boolean): string {
+function troubleOf({ isStarted, ring, blockers, change, unreadable }: StoreJson, isSplit: boolean): string {
   if (isStarted && !ring) return 'No member is running. Restart two, which is a quorum.'
   const reads = unreadable > 0 ? `No quorum for ${counted(unreadable, 'key')}: reads and writes fail. ` : ''
-  if (isSplit && (reads !== '' || blockers.length > 0)) return `${reads}Heal the network.`
+  if (isSplit && (reads !== '' || change?.isMoving)) return `${reads}Heal the network.`
   if (blockers.length > 0)
     return `${reads}The handover waits for ${list.format(blockers)}, whose data was only in memory. Going on may lose writes.`
   return reads !== '' && ring!.picture.instances.length < 2 ? `${reads}Add or restart a member.` : reads

@@ -14,7 +14,7 @@ const WRITE_INTERVAL_MS = 2500
 /** Interval at which a member is asked for its view of the ring. */
 const INSPECT_INTERVAL_MS = 200
 /** Time without a move after which the store counts as waiting for the members that lack their data. */
-const BLOCKED_AFTER_MS = 3000
+const BLOCKED_AFTER_MS = 5000
 
 export type StoreMember = Holder &
   Pick<ShownMember, 'condition' | 'side' | 'statuses'> & { readonly client: StoreClient }
@@ -77,8 +77,8 @@ export class StoreOperator {
   /** Forgets the members that the store waits for, at the price of the writes that only they had. */
   acceptLoss(): void {
     const { blockers } = this
+    if (this.#isAnyAway) throw new Refusal('a member that is stalled or cut off may have the data: wait, or heal first')
     if (blockers.length === 0) throw new Refusal('the store does not wait for a member whose data is gone')
-    if (this.#members.some(({ side }) => side > 0)) throw new Refusal('the other side may have the data: heal first')
     const members = this.#withoutData()
     this.#log.add(`the data of ${blockers.join(', ')} is given up, with acceptLoss`)
     this.#progressedAt = now()
@@ -114,9 +114,21 @@ export class StoreOperator {
     return this.#contact?.client ?? noClient
   }
 
+  /** Whether a living member is out of reach. A move may be waiting for it, and goes on when it is back. */
+  get #isAnyAway(): boolean {
+    return this.holders.some(
+      (member) =>
+        member.side > 0 || member.condition === 'stalled' || (member.condition === 'running' && this.#isGone(member)),
+    )
+  }
+
+  #isGone({ name }: StoreMember): boolean {
+    return ['dead', 'left', undefined].includes(this.#contact?.statuses.get(name))
+  }
+
   #step(): void {
     const withoutData = this.#withoutData()
-    if (withoutData.length === 0 || this.ring?.status?.move) this.#progressedAt = now()
+    if (withoutData.length === 0 || this.ring?.status?.move || this.#isAnyAway) this.#progressedAt = now()
     for (const member of withoutData) if (hasEnded(member)) void this.#forget(member)
     if (this.ring && this.ring.status?.move === undefined && this.#members.every((each) => this.#isSettled(each)))
       this.#settle()
@@ -146,10 +158,9 @@ export class StoreOperator {
 
   /** Returns the members of the ring that are known to be dead, or have restarted and not got their data back. */
   #withoutData(): readonly StoreMember[] {
-    const statuses = this.#contact?.statuses
     return this.#members.filter((member) =>
       hasEnded(member)
-        ? this.#isInRing(member) && ['dead', 'left', undefined].includes(statuses?.get(member.name))
+        ? this.#isInRing(member) && this.#isGone(member)
         : !member.replica.isJoined && this.ring?.status?.unavailable.includes(member.name),
     )
   }
