@@ -39,7 +39,7 @@ const showRows = keeper<readonly [MemberJson, readonly Opinion[]], HTMLElement>(
     else mark(part('name'), 'href', `http://${location.hostname}:${pagePort}/`)
     say(part('condition'), condition)
     mark(part('condition'), 'class', `condition ${condition}`)
-    say(part('seen'), condition === 'starting' ? '' : describe(given))
+    say(part('seen'), condition === 'starting' ? '' : describe(given, hasEnded({ condition })))
     mark(part('seen'), 'class', `seen ${worst(given)}`)
     enable(part('kill'), !hasEnded({ condition }))
     enable(part('stop'), condition === 'running')

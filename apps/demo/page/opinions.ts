@@ -17,15 +17,16 @@ export const worst = (given: readonly Opinion[]): Opinion => opinions.find((each
 
 /**
  * Returns a text such as `2 see it dead, 1 alive`. A member cannot reach one that it does not list, which it has either
- * never met or removed some time after its death.
+ * never met or removed some time after its death. If that one has ended, it is just gone.
  */
-export function describe(given: readonly Opinion[]): string {
+export function describe(given: readonly Opinion[], isEnded = false): string {
+  const unlisted = isEnded ? 'gone' : 'unreachable'
   return opinions
     .map((opinion) => [opinion, given.filter((each) => each === opinion).length] as const)
     .filter(([, count]) => count > 0)
     .map(([opinion, count], index) => {
       const verb = index > 0 ? '' : count === 1 ? 'sees it ' : 'see it '
-      return `${count} ${verb}${opinion === 'unknown' ? 'unreachable' : opinion}`
+      return `${count} ${verb}${opinion === 'unknown' ? unlisted : opinion}`
     })
     .join(', ')
 }

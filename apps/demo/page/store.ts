@@ -60,7 +60,7 @@ function fateOf({ from, to, lost, unreadable }: KeyJson): string {
   return move || (from.length > 0 ? `was on ${from.join(', ')}` : '')
 }
 
-function changeOf({ isStarted, change, move, keys }: StoreJson): string {
+function changeOf({ isStarted, change, keys }: StoreJson): string {
   if (!isStarted) return 'The members are founding the ring …'
   if (!change) return 'Kill, stop or add a member to see which keys move.'
   const causes = [...new Set(change.causes.map(([, cause]) => cause))].map((cause) => {
@@ -70,7 +70,7 @@ function changeOf({ isStarted, change, move, keys }: StoreJson): string {
   const moved = keys.filter(({ to }) => to.length > 0).length
   const short = keys.filter(({ from, to }) => from.length > to.length).length
   const lacking = short > 0 ? `${counted(short, 'key')} ${short === 1 ? 'has' : 'have'} fewer copies` : undefined
-  if (change.isMoving) return `${causes.join(', ')}: ${lacking ?? move ?? 'a handover is next'} …`
+  if (change.isMoving) return `${causes.join(', ')}: ${lacking ?? 'handing keys over'} …`
   const result = moved > 0 ? `${moved} of ${keys.length} keys moved` : 'no key moved'
   return `${causes.join(', ')}: ${result}${lacking ? `, and ${lacking}` : ''}.`
 }

@@ -116,7 +116,7 @@ const signs: Readonly<Record<MemberStatus | 'unknown', readonly [Style, string]>
 
 const keys = [
   ['k', 'kill'],
-  ['l', 'leave'],
+  ['l', 'stop'],
   ['s', 'stall'],
   ['p', 'split'],
   ['h', 'heal'],

@@ -102,3 +102,7 @@ it.each([
 it('a row counts the members that no longer list its member', () => {
   expect(describe(['alive', 'alive', 'unknown', 'unknown', 'dead'])).toBe('1 sees it dead, 2 unreachable, 2 alive')
 })
+
+it('a row does not call a member that has ended unreachable', () => {
+  expect(describe(['left', 'unknown', 'unknown'], true)).toBe('1 sees it left, 2 gone')
+})

@@ -1,5 +1,5 @@
 /** The state of the replicated store as the JSON that the page displays. */
-import { describeTurn, type RingPictureJson } from '@hearsay/admin/internal'
+import type { RingPictureJson } from '@hearsay/admin/internal'
 import { fnv1a32 } from '@hearsay/node'
 import type { Tally } from '../store/ledger.ts'
 import type { Cause, KeyMove } from '../store/movement.ts'
@@ -20,8 +20,6 @@ export interface StoreJson extends Tally {
   readonly failed: number
   /** The ring, and the member whose view it is. Absent if no member runs. */
   readonly ring: { readonly picture: RingPictureJson; readonly member: string } | undefined
-  /** The move in progress, such as `finn is joining`. */
-  readonly move: string | undefined
   readonly blockers: readonly string[]
   /** The latest change of the members. */
   readonly change:
@@ -55,7 +53,6 @@ export function storeJson({
     isStarted,
     failed: ledger.failedCount,
     ring: ring && { picture: ring.picture, member: ring.member },
-    move: ring?.status?.move && describeTurn(ring.status.move),
     blockers,
     change: movement && { causes: [...movement.causes], isMoving },
     keys: storeKeys.map(keyJson),

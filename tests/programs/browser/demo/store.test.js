@@ -69,8 +69,15 @@ for (const [first, second] of [['desktop', 'phone'], ...nightlyOnly(['phone', 'd
     await shares().toEqual(sharesOf('ada', 'bob', 'cleo', 'dan'))
     const owned = keysOf(await replicated(), 'bob')
     expect(await page.locator('#ring-drawing .shares').count()).toBe(4)
+    const shown = await page.locator('#store-change').evaluateHandle((line) => {
+      const texts = []
+      const changes = { childList: true, characterData: true, subtree: true }
+      new MutationObserver(() => texts.push(line.textContent)).observe(line, changes)
+      return texts
+    })
     await press('Kill bob')
     await textOf('#store-change').toBe(`bob was killed: ${owned.length} of 20 keys moved.`)
+    expect((await shown.jsonValue()).join()).not.toContain('leaving')
     expect(keysWith(await replicated(), /^bob → (ada|cleo|dan)$/)).toEqual(owned)
     expect(await page.locator('#ring-keys .moved').count()).toBe(owned.length)
     await shares().toEqual(sharesOf('ada', 'cleo', 'dan'))
