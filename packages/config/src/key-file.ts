@@ -34,7 +34,7 @@ export function watchKeys(
     file === ''
       ? {
           edit: (change) => (changed(ofFlags, change) ? (ofFlags.length > 0 ? FIXED_KEYS : NO_KEYS) : undefined),
-          reload: () => logger.info('there is no key file to reload'),
+          reload: () => logger.info('there is no file of encryption keys to reload'),
           stop: () => {},
         }
       : new KeyFile({ file, flagKeys: ofFlags, keyring, logger })
