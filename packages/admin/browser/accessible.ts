@@ -24,8 +24,10 @@ export async function accessibilityProblems(page: Page, shown: readonly View[] =
     await page.setViewportSize(viewport)
     if (await page.evaluate(() => document.documentElement.scrollWidth !== innerWidth)) report('scrolls sideways')
     const clipped = await page
-      .locator('.application .scroll, .framed:has(.with-actions)')
-      .evaluateAll((all) => all.filter((each) => each.scrollWidth > each.clientWidth).map((each) => each.ariaLabel))
+      .locator('.application .scroll, #timeline .scroll, .framed:has(.with-actions)')
+      .evaluateAll((all) =>
+        all.filter((each) => each.scrollWidth > each.clientWidth).map((each) => each.ariaLabel ?? each.textContent),
+      )
     for (const label of clipped) report(`${label} is clipped`)
     if (viewport.width <= views.phone.viewport.width)
       for (const target of await smallTargets(page)) report(`${target} is too small to tap`)

@@ -12,7 +12,8 @@ beforeAll(async () => {
 })
 afterAll(() => browser?.close())
 
-const nameOf = (number: number): string => `ingester-production-europe-west4-7d9f8b6c5d-${'x2k9q'.repeat(4)}-${number}`
+/** A browser breaks a line at a hyphen, but not at a dot. */
+const nameOf = (number: number): string => `ingester-europe-west4-${number}.ingester.observability.svc.cluster.local`
 /** A dead member is removed from the list after a second, in place of 30 s. */
 const tuning = { probe: { intervalMs: 400, timeoutMs: 200 }, gossip: { intervalMs: 100, toTheDeadMs: 1000 } }
 
