@@ -63,7 +63,10 @@ it.each([...nightlyOnly('light'), 'phone'] as const)(
     await page.clock.setSystemTime(Date.now() + 6 * 60_000)
     await page.getByRole('link', { name: 'hearsay' }).click()
     await page.locator('#connection.open').waitFor()
-    expect(await page.getByRole('heading', { level: 1 }).textContent()).toBe(`${nameOf(2)} is missing`)
+    // The first overview is from the latest tick, which may have been before Forget.
+    await expect
+      .poll(() => page.getByRole('heading', { level: 1 }).textContent(), { timeout: 60_000 })
+      .toBe(`${nameOf(2)} is missing`)
     expect(await accessibilityProblems(page, [views[view]])).toEqual([])
     await pictures('missing')
 
