@@ -46,7 +46,7 @@ export class Forgetter {
     const watch = new SilenceWatch(system, deaths?.marks, lastSeenMs)
     const silentFor = (durationMs: number, ring: RingDesc, wallNow: UnixMs): ReadonlySet<string> => {
       const silent = new Set(watch.silentFor(durationMs, ring, wallNow))
-      // A member that hears nobody is probably cut off. On its return, its tombstones would supersede paused heartbeats.
+      // A member that hears nobody is probably cut off, and its tombstones would later supersede paused heartbeats.
       if (silent.size === ring.size - 1) for (const id of silent) if (pauseOf(ring.get(id)!) > 0) silent.delete(id)
       // Spare other programs' instances while no dskit member is reachable, because their heartbeats cannot arrive.
       if (silent.size > 0) for (const id of store.remembered?.(key) ?? []) silent.delete(id)
