@@ -231,8 +231,9 @@ export class MemberStream extends Duplex {
     if (this.#isEndConfirmed) return
     const hasFailed = !isClean || !this.#isConfirmed
     const isBlocked = this.#writing !== undefined || this.#finished !== undefined
-    // Ending would let a source that is still piped to it look complete.
-    if (this.readableEnded && !hasFailed && !this.#isPipedTo) this.end()
+    // Ending would let an unfinished upload look complete. A `pipeline` from an iterator shows only by its listener.
+    const hasWriter = this.#isPipedTo || this.#sentBytes > 0 || this.listenerCount('drain') > 0
+    if (this.readableEnded && !hasFailed && !hasWriter) this.end()
     else if (this.readableEnded || (isBlocked && this.readableFlowing === null))
       this.destroy(hasFailed ? error : undefined)
     else if (isBlocked) this.#after(LAST_READ_MS, () => this.destroy(error))

@@ -120,6 +120,10 @@ it('works between a composed member and a node, also by key', async () => {
   ])
 })
 
+async function* chunks(...all: (string | Promise<string>)[]): AsyncGenerator<string> {
+  yield* all
+}
+
 describe('a one-way stream', () => {
   it.each([true, false])('looks complete to both ends of a download (promise: %s)', async (hasPromise) => {
     const { cluster, b, open, expectAllClosed } = await pair()
@@ -258,6 +262,31 @@ describe('a stream that is cut', () => {
     await cluster.finish(pipeline([Buffer.alloc(384 * 1024)], near))
     near.destroy()
     expect(await cluster.finish(handled, 2000)).toBe('STREAM_CLOSED')
+  })
+
+  it.each([
+    ['a generator that has yielded', (near: Duplex, rest: Promise<string>) => pipeline(chunks('one', rest), near)],
+    ['a generator that has not yet yielded', (near: Duplex, rest: Promise<string>) => pipeline(chunks(rest), near)],
+    [
+      'calls of write',
+      async (near: Duplex, rest: Promise<string>) => {
+        near.write('one')
+        await finished(near.end(await rest))
+      },
+    ],
+  ])('between two chunks fails an upload from %s', async (_, send) => {
+    const { cluster, b, open, expectAllClosed } = await pair()
+    const far = new Promise<Duplex>((resolve) => b.node.stream(upload).handle(resolve))
+    const near = await open()
+    const rest = Promise.withResolvers<string>()
+    const sent = outcomeOf(send(near, rest.promise))
+    await cluster.wait(1000)
+    void far.then((duplex) => duplex.end('refused'))
+    expect(await cluster.finish(text(near))).toBe('refused')
+    await cluster.wait(1000)
+    rest.resolve('two')
+    expect(await cluster.finish(sent, 2000)).toBe('ERR_STREAM_PREMATURE_CLOSE')
+    await expectAllClosed()
   })
 
   it('after a complete early reply delivers the reply, and fails the upload', async () => {
