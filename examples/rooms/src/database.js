@@ -4,9 +4,11 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 
+/** @typedef {string | number | null} Value */
+
 /**
  * @typedef {object} Driver
- * @property {(sql: string, values: (string | number)[]) => Promise<{ rows: unknown[], rowCount?: number | null }>} query
+ * @property {(sql: string, values: Value[]) => Promise<{ rows: unknown[], rowCount?: number | null }>} query
  * @property {() => unknown} end
  */
 
@@ -16,7 +18,8 @@ const SCHEMA = `CREATE TABLE IF NOT EXISTS posts (
   room TEXT NOT NULL, position BIGINT NOT NULL, id TEXT NOT NULL, post TEXT NOT NULL,
   PRIMARY KEY (room, position), UNIQUE (room, id)
 )`
-const UNIQUE_VIOLATIONS = ['23505', 'SQLITE_CONSTRAINT_PRIMARYKEY', 'SQLITE_CONSTRAINT_UNIQUE']
+/** PostgreSQL's `unique_violation`, and SQLite's `SQLITE_CONSTRAINT_PRIMARYKEY` and `SQLITE_CONSTRAINT_UNIQUE`. */
+const UNIQUE_VIOLATIONS = ['23505', 1555, 2067]
 
 export class Database {
   #driver
@@ -42,9 +45,9 @@ export class Database {
    */
   async insert(room, posts) {
     const [first] = posts
-    /** @type {unknown[]} */
+    /** @type {Value[]} */
     const values = []
-    const bind = (/** @type {unknown} */ value) => `$${values.push(value)}`
+    const bind = (/** @type {Value} */ value) => `$${values.push(value)}`
     const rows = posts.map((post) => `(${[room, post.position, post.id, JSON.stringify(post)].map(bind).join()})`)
     let sql = `INSERT INTO posts SELECT column1, CAST(column2 AS BIGINT), column3, column4 FROM (VALUES ${rows.join()}) v`
     if (first?.position)
@@ -53,7 +56,8 @@ export class Database {
     try {
       return (await this.#driver.query(sql, values)).rowCount === posts.length
     } catch (error) {
-      if (UNIQUE_VIOLATIONS.includes(/** @type {{ code: string }} */ (error).code)) return false
+      const { code, errcode = code } = /** @type {{ code: string, errcode?: number | string }} */ (error)
+      if (UNIQUE_VIOLATIONS.includes(errcode)) return false
       throw error
     }
   }
@@ -89,7 +93,7 @@ export class Database {
 
   /**
    * @param {string} clauses
-   * @param {unknown[]} values
+   * @param {Value[]} values
    * @returns {Promise<Post[]>}
    */
   async #select(clauses, values) {
