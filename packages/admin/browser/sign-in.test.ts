@@ -119,7 +119,7 @@ describe.each(['light', 'phone'] as const)('in the view %s', (view) => {
     for (const [path, heading] of [
       ['rings/workers', 'Ring workers'],
       ['memberlist?after=a%2Bb&x=1', 'Memberlist status'],
-    ]) {
+    ] as const) {
       await page.context().clearCookies()
       await page.goto(`${url}/gossip/${path}`)
       expect(await signIn(page, 's3cret')).toBe(303)

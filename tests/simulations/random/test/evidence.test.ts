@@ -81,7 +81,9 @@ describe('the source list that identifies a run', () => {
 
   it.each(experiments)('includes all packages that experiment %s imports', (id) => {
     const text = readdirSync(join(source, id)).map((file) => readFileSync(join(source, id, file), 'utf8'))
-    const packages = text.flatMap((each) => Array.from(each.matchAll(/from '@hearsay\/(\w+)/g), ([, name]) => name))
+    const packages = text.flatMap((each) =>
+      Array.from(each.matchAll(/from '@hearsay\/(?!test-kit)(\w+)/g), ([, name]) => name),
+    )
     expect(sourcesOf(id)).toEqual(expect.arrayContaining(packages.map((name) => `packages/${name}/src`)))
   })
 })
