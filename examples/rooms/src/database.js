@@ -127,7 +127,15 @@ async function openSqlite(directory, timeoutMs) {
     async query(sql, values) {
       const statement = sqlite.prepare(sql.replaceAll(/\$\d+/g, '?'))
       if (sql.startsWith('SELECT')) return { rows: statement.all(...values) }
-      return { rows: [], rowCount: Number(statement.run(...values).changes) }
+      // Outside a transaction, a statement that a trigger fails can keep its rows.
+      sqlite.exec('BEGIN IMMEDIATE')
+      try {
+        const { changes } = statement.run(...values)
+        sqlite.exec('COMMIT')
+        return { rows: [], rowCount: Number(changes) }
+      } finally {
+        if (sqlite.isTransaction) sqlite.exec('ROLLBACK')
+      }
     },
     end: () => sqlite.close(),
   }
