@@ -9,7 +9,7 @@
  * logs.
  */
 const RETRYABLE_ERRORS = [
-  /^(Test|Hook) timed out in \d+ms\./,
+  /^(Test|Hook) timed out in \d+ms\b/,
   /^(listen|bind) EADDRINUSE\b/,
   // Third-party servers that do not start, in tests/kit and tests/programs/interop/src/agents.
   /^\S+ did not start: /,

@@ -116,11 +116,15 @@ function failuresOfVitest(reports, lane) {
   const failures = reports.flatMap((report) => report.failures)
   // The global set-up installs and builds programs. When it fails, no assertion has run yet.
   const hasSetupFailed = reports.some((report) => report.files.length === 0)
+  // The error of a set-up is reported as unhandled. A runner that has crashed reports no error.
+  const ofTests = reports.flatMap((report) =>
+    report.failures.filter(({ errors }) => report.files.length > 0 || errors.length === 0),
+  )
   return {
     titles: failures.map(({ title }) => title),
     files: hasSetupFailed ? [] : [...new Set(failures.flatMap(({ file }) => file ?? []))],
     // Only real programs have a reason to fail by chance.
-    mayRetry: lane === 'realtime' && (hasSetupFailed || failures.length > 0) && failures.every(isRetryable),
+    mayRetry: lane === 'realtime' && (hasSetupFailed || failures.length > 0) && ofTests.every(isRetryable),
   }
 }
 

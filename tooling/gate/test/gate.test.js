@@ -107,7 +107,7 @@ describe.concurrent('the gate', () => {
     expect(await gate(files, { globalSetup: ['setup.js'] })).toEqual({
       hasPassed: true,
       runs: 2,
-      lines: ['1 flaky', 'flaky: suite: npm test', '2 passed, 0 failed'],
+      lines: ['1 flaky', 'flaky: suite: unhandled error: go build failed', '2 passed, 0 failed'],
     })
   })
 
