@@ -34,8 +34,10 @@ async function bundle(version: Version): Promise<string> {
 const resolveOursIn = (resolveDir: string): Plugin => ({
   name: 'released packages',
   setup(bundler) {
-    bundler.onResolve({ filter: /^@hearsay\/(?!test-kit)/ }, ({ path, kind, resolveDir: from }) =>
-      from === import.meta.dirname ? bundler.resolve(path, { kind, resolveDir }) : undefined,
+    bundler.onResolve({ filter: /^@hearsay\// }, ({ path, kind, resolveDir: from }) =>
+      from === import.meta.dirname && !path.startsWith('@hearsay/test-kit')
+        ? bundler.resolve(path, { kind, resolveDir })
+        : undefined,
     )
   },
 })
