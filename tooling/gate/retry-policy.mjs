@@ -18,6 +18,8 @@ const RETRYABLE_ERRORS = [
   /^\S+ must be installed, such as by: /,
 ]
 
+const RETRYABLE_NAMES = ['Error', 'TestTimeoutError', 'HookTimeoutError']
+
 /** Lines in which npm, pnpm, Go or apt report that a download failed. */
 const FAILED_DOWNLOADS = [
   /^npm (error|ERR!) code (ECONNRESET|ECONNREFUSED|ETIMEDOUT|EAI_AGAIN|E429|E5\d\d)$/m,
@@ -36,7 +38,9 @@ export function isRetryable({ file, errors }) {
   return (
     file !== undefined &&
     errors.length > 0 &&
-    errors.every(({ name, message = '' }) => name === 'Error' && RETRYABLE_ERRORS.some((each) => each.test(message)))
+    errors.every(
+      ({ name, message = '' }) => RETRYABLE_NAMES.includes(name) && RETRYABLE_ERRORS.some((each) => each.test(message)),
+    )
   )
 }
 
