@@ -13,21 +13,26 @@ import { ourNode, statusOf } from '../src/our-node.ts'
 const VALUES = 22_000
 const BYTES_PER_MS = 5000 / 8
 
-async function* throttle(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+async function* throttle(chunks: AsyncIterable<Buffer>, bytesPerMs: number): AsyncGenerator<Buffer> {
   let freeAtMs: number | undefined
   for await (const chunk of chunks) {
-    freeAtMs = (freeAtMs ?? performance.now()) + chunk.length / BYTES_PER_MS
+    freeAtMs = (freeAtMs ?? performance.now()) + chunk.length / bytesPerMs
     await sleep(Math.max(0, freeAtMs - performance.now()))
     yield chunk
   }
 }
 
 /** Returns an address that leads to the node over a slow link. */
-async function slowLinkTo({ address }: HearsayNode): Promise<string> {
+async function slowLinkTo({ address }: HearsayNode, bytesPerMs = BYTES_PER_MS): Promise<string> {
   const proxy = createServer({ allowHalfOpen: true }, (client) => {
     const seed = connect({ host: '127.0.0.1', port: Number(address.split(':')[1]), allowHalfOpen: true })
     client.on('error', () => seed.destroy()).pipe(seed)
-    pipeline(seed, throttle, client, () => {})
+    pipeline(
+      seed,
+      (chunks: AsyncIterable<Buffer>) => throttle(chunks, bytesPerMs),
+      client,
+      () => {},
+    )
   })
   await once(proxy.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => void proxy.close())
@@ -59,6 +64,11 @@ it('a Go member joins a store that begins with a large deletion log', async () =
 it('createNode resolves with every key of an encrypted state that outlasts joinTimeoutMs', async () => {
   const encryptionKeys = [new Uint8Array(32).fill(7)]
   await using seed = await seedWithStore({ encryptionKeys })
-  await using joiner = await ourNode('joiner', { encryptionKeys, join: [await slowLinkTo(seed)], joinTimeoutMs: 1000 })
+  // The reply must begin within the timeout, and a busy machine needs over a second to encode and compress it.
+  const joinTimeoutMs = 5000
+  const join = [await slowLinkTo(seed, BYTES_PER_MS / 3)]
+  const startedAtMs = performance.now()
+  await using joiner = await ourNode('joiner', { encryptionKeys, join, joinTimeoutMs })
+  expect(performance.now() - startedAtMs).toBeGreaterThan(joinTimeoutMs)
   expect(joiner.kv.keys()).toHaveLength(VALUES)
 })
