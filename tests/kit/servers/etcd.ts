@@ -9,9 +9,9 @@ import { freePort } from '../processes/free-port.mjs'
 import { HOST, programOf, ServerProcess, temporaryFolder } from '../processes/programs.ts'
 import { startPeerNetwork } from './etcd-peers.ts'
 
-export type EtcdVersion = '3.4' | '3.6'
+export type EtcdVersion = '3.4' | '3.7'
 /** The newer server takes minutes to compile on a new machine. */
-export const etcdVersions: readonly EtcdVersion[] = ['3.4', ...nightlyOnly('3.6')]
+export const etcdVersions: readonly EtcdVersion[] = ['3.4', ...nightlyOnly('3.7')]
 
 type Flags = Readonly<Record<string, string | number | boolean>>
 
