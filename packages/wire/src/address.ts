@@ -70,7 +70,7 @@ export function parseIp(text: string): Uint8Array | undefined {
 }
 
 const parseIpv4 = (text: string): Uint8Array | undefined =>
-  isIPv4(text) ? Uint8Array.from(text.split('.'), Number) : undefined
+  isIPv4(text) ? new Uint8Array(text.split('.').map(Number)) : undefined
 
 /**
  * Returns an IPv6 address in brackets and in the form of RFC 5952, or `undefined` if it is invalid. The URL parser also
