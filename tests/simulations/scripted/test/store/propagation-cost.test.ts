@@ -24,8 +24,17 @@ async function withLargeMap() {
   return { ...members, write, sizeBytes: kv.entry('k')!.sizeBytes }
 }
 
+/** Stores edits without broadcasting them, as if every message had been lost. */
+async function editUnsent({ node, process }: Member, ...edits: ((map: LargeMap) => LargeMap)[]): Promise<void> {
+  const copy = new KvStore({ system: process.options.system })
+  copy.restore(node.kv.snapshot())
+  for (const edit of edits) await copy.update('k', lastWriterMap, edit)
+  node.kv.restore(copy.snapshot())
+}
+
 const receivedBytes = ({ node }: Member): number => node.kv.metrics().peerMessagesReceivedBytes
 const mapOn = ({ node }: Member) => node.kv.get('k', lastWriterMap)
+const tombstonesOn = ({ node }: Member): number => (node.kv.entry('k')!.state as LargeMap).tombstoneCount
 
 describe(`whenPropagated(key) for a map of ${ENTRIES} entries`, () => {
   it.each(['in turn', 'at once'])(
@@ -44,12 +53,26 @@ describe(`whenPropagated(key) for a map of ${ENTRIES} entries`, () => {
     },
   )
 
-  it('sends only digests and the changed entries on the first call', async () => {
-    const { cluster, b, write, sizeBytes } = await withLargeMap()
+  it('sends only one digest and the changed entry on the first call', async () => {
+    const { cluster, b, write } = await withLargeMap()
     const before = receivedBytes(b)
     expect((await cluster.finish(write(1))).proven).toHaveLength(2)
     expect(mapOn(b)?.get('entry 1')).toBe(-1)
-    expect(receivedBytes(b) - before).toBeLessThan(sizeBytes / 10)
+    expect(receivedBytes(b) - before).toBeLessThan(1000)
+  })
+
+  it.each([1, 3000])('delivers %i tombstones of entries that a member never had', async (count) => {
+    const { cluster, a, b } = await withLargeMap()
+    const { kv } = a.node
+    const names = upTo(count).map((at) => `brief ${at}`)
+    await editUnsent(
+      a,
+      (map) => names.reduce((all, name) => all.set(name, 1), map),
+      (map) => names.reduce((all, name) => all.delete(name), map),
+    )
+    expect([a, b].map(tombstonesOn)).toEqual([count, 0])
+    expect((await cluster.finish(kv.whenPropagated('k'))).proven).toHaveLength(2)
+    expect(tombstonesOn(b)).toBe(count)
   })
 
   it.each([
@@ -58,11 +81,7 @@ describe(`whenPropagated(key) for a map of ${ENTRIES} entries`, () => {
   ])('delivers %s that a member has missed, without the rest', async (_, edit, expected) => {
     const { cluster, a, b, sizeBytes } = await withLargeMap()
     const { kv } = a.node
-    // The edit is stored without being broadcast, as if every message had been lost.
-    const copy = new KvStore({ system: a.process.options.system })
-    copy.restore(kv.snapshot())
-    await copy.update('k', lastWriterMap, edit)
-    kv.restore(copy.snapshot())
+    await editUnsent(a, edit)
     expect([a, b].map((member) => mapOn(member)?.get('entry 7'))).toEqual([expected, 7])
     const before = receivedBytes(b)
     expect((await cluster.finish(kv.whenPropagated('k'))).proven).toHaveLength(2)
@@ -142,9 +161,13 @@ it('still compares values after a burst of more comparisons than a member lets w
   const { cluster, a, b, sizeBytes } = await withLargeMap()
   const { kv } = a.node
   const keys = upTo(300).map((at) => `burst ${at}`)
+  // Only a key that was once deleted is compared by buckets although it is equal.
+  for (const key of keys) await kv.update(key, lastWriterMap, (map) => map.set('entry', 0)).then(() => kv.delete(key))
+  await cluster.wait(10)
   for (const key of keys) await kv.update(key, lastWriterMap, (map) => map.set('entry', 'x'.repeat(17_000)))
   await cluster.wait(2000)
   await cluster.finish(Promise.all(keys.map((key) => kv.whenPropagated(key))))
+  await editUnsent(a, (map) => map.set('entry 7', 'new'))
   const before = receivedBytes(b)
   expect((await cluster.finish(kv.whenPropagated('k'))).proven).toHaveLength(2)
   expect(receivedBytes(b) - before).toBeLessThan(sizeBytes / 10)
