@@ -12,9 +12,10 @@ const causes = [
     ],
   },
   {
-    // Only the usual size fits into the cache of decoded values.
-    guard: 12,
-    cases: ['small-maps: `KvStore.get` in a cycle'],
+    // Only the usual size fits into the cache of decoded values, and decoding costs about ten cached reads at any size.
+    // The same calls on a few keys have the default guard.
+    guard: 20,
+    cases: ['small-maps: `KvStore.get` in a cycle', 'published: `HearsayNode.published` in a cycle'],
   },
   {
     // All receivers share the process, and there are 14.5 times as many.

@@ -23,7 +23,7 @@ const MOST_EXCESS = 2
 const GUARDED_EXCESS = 6
 /** Page faults and garbage collection can triple a turn. The guard is half of a probe's timeout. */
 const TURN_AIM = { most: 50e6, guard: 250e6, isAbsolute: true }
-/** CPU time for all rounds of a slow operation. If one call takes longer, the first call is the figure. */
+/** CPU time for all rounds of an operation on a whole collection. If its first call takes longer, that is the figure. */
 const ROUNDS_NS = 500e6
 const pacedFigures = { cpu: { title: 'CPU', unit: 'ns/s' }, disk: { title: 'written', unit: 'B/s' } }
 
@@ -126,7 +126,7 @@ async function repeatedRows(sides, operations, { warmUpMs, roundMs, rounds }) {
   const rows = []
   for (const [index, operation] of operations.entries()) {
     const first = await askBoth(sides, `warm ${index} ${warmUpMs}`)
-    const count = Math.min(rounds, Math.floor(ROUNDS_NS / first[1].ns))
+    const count = operation.isWhole ? Math.min(rounds, Math.floor(ROUNDS_NS / first[1].ns)) : rounds
     const found = await takeTurns(sides, count, async (side) => Number(await side.ask(`repeat ${index} ${roundMs}`)))
     const [small, large] = first.map(({ ns }, at) => (count === 0 ? ns : median(found[at])))
     rows.push({

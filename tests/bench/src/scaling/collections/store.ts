@@ -86,6 +86,7 @@ export const store: Collections = {
       const keys = Array.from({ length: size }, (_, at) => `key-${at}`)
       await fill(size, (at) => kv.update(keys[at]!, lastWriterMap, (map) => map.set('a', at).set('b', 1).set('c', 2)))
       return {
+        '`KvStore.get` of a few': (turn) => assert(kv.get(keys[editedIndex(turn, size)]!, lastWriterMap)?.has('a')),
         '`KvStore.get` in a cycle': (turn) =>
           assert.equal(kv.get(keys[turn % size]!, lastWriterMap)?.get('a'), turn % size),
       }
@@ -132,7 +133,8 @@ export const store: Collections = {
       await fill(size, (at) => keepReading(node.watchPublished(`key-${at}`)))
       return {
         '`HearsayNode.publish`': (turn) => node.publish(`key-${editedIndex(turn, size)}`, turn),
-        '`HearsayNode.published`': (turn) => assert.equal(node.published(`key-${turn % size}`).size, 1),
+        '`HearsayNode.published`': (turn) => assert.equal(node.published(`key-${editedIndex(turn, size)}`).size, 1),
+        '`HearsayNode.published` in a cycle': (turn) => assert.equal(node.published(`key-${turn % size}`).size, 1),
         '`HearsayNode.watchPublished`': (turn) => firstOf(node.watchPublished(`key-${turn % size}`)),
         '`HearsayNode.unpublish`': (turn) => node.publish('brief', turn).then(() => node.unpublish('brief')),
         ...monitoring(node),
