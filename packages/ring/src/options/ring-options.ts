@@ -127,8 +127,7 @@ export interface RingOptions extends RingViewOptions {
    */
   readonly heartbeatPeriodMs?: number | undefined
   /**
-   * While joined, remove other instances whose last heartbeat is older than this, unless all other instances are
-   * silent. Default: never.
+   * While joined, remove other instances whose last heartbeat is older than this. Default: never.
    */
   readonly autoForgetAfterMs?: number | undefined
   /** Limit `autoForgetAfterMs` to entries that a hearsay node is known to have written. Default false. */
