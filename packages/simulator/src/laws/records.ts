@@ -282,7 +282,9 @@ export const memoryBounds = law(
           check(isBounded, node, () => `${items} items of ${bytes} bytes are queued in ${lane}`)
         }
         const { size } = beliefs.view.records
-        if (nodes.length > 0) check(size <= names.size, node, () => `it has ${size} records of ${names.size} names`)
+        // At time 0, a member of a formed cluster already has records of those that are created after it.
+        if (nodes.length > 0 && beliefs.worldMs > 0)
+          check(size <= names.size, node, () => `it has ${size} records of ${names.size} names`)
       },
       record(node, { name, before, after }) {
         if (beliefs.nodes.length > 0 && !before && after)

@@ -37,6 +37,13 @@ describe('invariant checkers that do not know the fault plan', () => {
     for (const name of ['precedence', 'probe-fairness', 'packet-budget']) expect(tested(laws, name)).toBeGreaterThan(0)
   })
 
+  it('accept a cluster of 100 that is formed after they were attached', () => {
+    const cluster = new Cluster({ seed: varied() })
+    const laws = watched(cluster)
+    cluster.form(100)
+    expect(ended(cluster, laws, 2000)).toEqual([])
+  })
+
   it('accept metadata that members had before observation began', () => {
     const cluster = new Cluster({ seed: varied() })
     cluster.form(3, { meta: Uint8Array.of(1) })
