@@ -10,7 +10,7 @@
 //   npm run bench -- --handover [--only throughput] [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --quorum [--only redis] [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --heap [--quick] [--json] [--write] [--profile DIR]
-//   npm run bench -- --start [--quick] [--json] [--write]
+//   npm run bench -- --start [--quick] [--json] [--write] [--checkout DIR]
 //   npm run bench -- --change-path [--checkout DIR] [--json]
 //   npm run bench -- --scaling [--only keys,topics] [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --ring-stores [--json]
@@ -85,7 +85,7 @@ const suitesByOption = {
   runs: ['propagation'],
   commit: ['propagation'],
   keys: ['cost'],
-  checkout: ['change-path'],
+  checkout: ['change-path', 'start'],
   profile: ['propagation', 'messaging', 'cost', 'scaling', 'handover', 'quorum', 'heap', 'streams'],
 }
 

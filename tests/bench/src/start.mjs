@@ -4,8 +4,9 @@ import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { cpus, loadavg, tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { createInterface } from 'node:readline'
+import { pathToFileURL } from 'node:url'
 import { root } from '@hearsay/bootstrap/checkout.mjs'
 import { run } from '@hearsay/bootstrap/commands.mjs'
 import { unpackedPackages, writeStandalone } from '@hearsay/release/standalone.mjs'
@@ -17,8 +18,8 @@ const page = join(root, 'tests', 'measurements', 'start.md')
 const BARE = { args: ['-e', ''] }
 const ROUNDS = 11
 
-const member = `
-import { createNode } from '@hearsay/node'
+const memberFrom = (specifier) => `
+import { createNode } from ${JSON.stringify(specifier)}
 const node = await createNode({ bindAddress: '127.0.0.1', bindPort: 0, join: [process.argv[2]] })
 if (node.members().filter(({ status }) => status === 'alive').length !== 2) throw new Error('not joined')
 console.log('joined')
@@ -26,7 +27,7 @@ await node.leave()
 `
 
 /** Prints or writes a table of start-up times. */
-export async function start({ quick, json, write }) {
+export async function start({ quick, json, write, checkout }) {
   const work = mkdtempSync(join(tmpdir(), 'hearsay-start-'))
   const environment = {
     node: process.versions.node,
@@ -34,7 +35,9 @@ export async function start({ quick, json, write }) {
     load: loadavg()[0],
     rounds: quick ? 1 : ROUNDS,
   }
-  const rows = await measure(work, environment.rounds).finally(() => rmSync(work, { recursive: true, force: true }))
+  const rows = await measure(work, environment.rounds, checkout).finally(() =>
+    rmSync(work, { recursive: true, force: true }),
+  )
   if (json) for (const row of rows) console.log(JSON.stringify({ ...row, ...environment }))
   else console.log([`${about(environment)}\n`, ...aligned(linesOf(rows), isNumber)].join('\n'))
   if (write) writePage(rows, environment)
@@ -51,9 +54,8 @@ function install(work) {
   return { hearsay: join(home, bin.hearsay), hearsayd: join(home, bin.hearsayd) }
 }
 
-async function measure(work, rounds) {
+async function measure(work, rounds, checkout) {
   const { hearsay, hearsayd } = install(work)
-  writeFileSync(join(work, 'member.mjs'), member)
   // The daemon saves its token below HOME. The caller's variables, such as NODE_OPTIONS, would change every time.
   const options = { cwd: work, env: { HOME: work }, stdio: ['ignore', 'pipe', 'inherit'] }
   const addresses = ['-memberlist.bind-addr=127.0.0.1', '-server.http-listen-address=127.0.0.1']
@@ -65,7 +67,11 @@ async function measure(work, rounds) {
     const { http, memberlist } = JSON.parse(ready)
     const command = (...args) => ({ args: [hearsay, '--http', http, ...args] })
     execFileSync(process.execPath, command('kv', 'put', 'key', '"value"').args, options)
-    const joining = { args: ['member.mjs', memberlist], endsAtOutput: true }
+    const memberIn = (file, specifier) => {
+      writeFileSync(join(work, file), memberFrom(specifier))
+      return { args: [file, memberlist], endsAtOutput: true }
+    }
+    const joining = memberIn('member.mjs', '@hearsay/node')
     const programs = [
       { what: 'import and join', ...joining, aim: { most: 6 } },
       { what: 'import and join, with a compile cache', ...joining, env: { NODE_COMPILE_CACHE: join(work, 'cache') } },
@@ -74,11 +80,22 @@ async function measure(work, rounds) {
       { what: 'hearsay members', ...command('members') },
       { what: 'hearsay --help', ...command('--help') },
     ]
+    if (checkout !== undefined)
+      programs.push({
+        what: 'import and join, in a checkout',
+        ...memberIn('ours.mjs', builtNodeIn(root)),
+        other: 'the other checkout',
+        baseline: memberIn('theirs.mjs', builtNodeIn(checkout)),
+        aim: { most: 1 },
+      })
     const pairs = programs.map(() => [])
     // Round 0 fills the file cache and the compile cache.
     for (let round = 0; round <= rounds; round++)
       for (const [index, program] of programs.entries()) {
-        const pair = { theirs: await elapsedNs(BARE, options), ours: await elapsedNs(program, options) }
+        const pair = {
+          theirs: await elapsedNs(program.baseline ?? BARE, options),
+          ours: await elapsedNs(program, options),
+        }
         if (round > 0) pairs[index].push(pair)
       }
     return programs.map((program, index) => rowOf(program, pairs[index]))
@@ -87,6 +104,9 @@ async function measure(work, rounds) {
     await stopped
   }
 }
+
+const builtNodeIn = (checkout) =>
+  pathToFileURL(resolve(process.env.INIT_CWD ?? '.', checkout, 'apps/node/dist/index.js')).href
 
 /** Runs Node.js to its end. Resolves with the time until then, or with `endsAtOutput` until its first output. */
 async function elapsedNs({ args, env, endsAtOutput }, options) {
@@ -99,11 +119,11 @@ async function elapsedNs({ args, env, endsAtOutput }, options) {
   return ((endsAtOutput ? outputMs : performance.now()) - startedMs) * 1e6
 }
 
-function rowOf({ what, aim }, pairs) {
+function rowOf({ what, other = 'bare Node.js', aim }, pairs) {
   const ratios = pairs.map(({ ours, theirs }) => ours / theirs)
   const [ours, theirs] = ['ours', 'theirs'].map((side) => median(pairs.map((pair) => pair[side])))
   const interval = medianInterval(ratios)
-  return { what, other: 'bare Node.js', unit: 'ns', ours, theirs, ratio: median(ratios), interval, aim }
+  return { what, other, unit: 'ns', ours, theirs, ratio: median(ratios), interval, aim }
 }
 
 const about = ({ node, cpu, load, rounds }) =>

@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { RELEASE } from '@hearsay/release/releases.mjs'
 import { dskitMemberlist } from '@hearsay/test-kit/go/dskit-memberlist.mjs'
 import { go } from '@hearsay/test-kit/go/go-library.mjs'
 import { bundle } from '../messaging/build.mjs'
@@ -23,6 +24,10 @@ export const bundlePath = (name) => join(outdir, `${name}.mjs`)
 
 /** Bundles the Node programs, with the packages of `commit` if it is given, else with those of the working tree. */
 export const buildBundles = (commit) => bundleAt(commit, { entryPoints, outdir, splitting: true })
+
+/** Adds the bundle `release/member`, with the packages of the latest release. Call it after {@link buildBundles}. */
+export const buildReleasedMember = () =>
+  bundleAt(RELEASE, { entryPoints: { member: entryPoints.member }, outdir: join(outdir, 'release'), splitting: true })
 
 /** Bundles with the packages of `commit`, or of the working tree if that is `undefined`. */
 export async function bundleAt(commit, options) {

@@ -5,13 +5,16 @@ import { resolve } from 'node:path'
 import { startInOwnNetwork } from '../processes/child.mjs'
 import { buildDskit, bundlePath } from './build.mjs'
 
+const encrypted = { encryptionKey: randomBytes(32).toString('hex') }
+
 /** The options of each system's members, in the order in which the systems run. */
 export const systems = {
   dskit: {},
   mimir: { profile: 'mimir' },
   default: {},
   composed: { isComposed: true },
-  encrypted: { encryptionKey: randomBytes(32).toString('hex') },
+  encrypted,
+  release: encrypted,
 }
 
 /** Resolves with the figures of coordinator.mjs. The bundles must have been built. */
@@ -20,10 +23,11 @@ export async function runCluster({ measurement, members, system }, workload, pro
   console.error(`measuring ${title} …`)
   // At the default rate of 1 kHz, the profilers of 24 processes alone saturate two cores.
   const sampling = profile === undefined || workload.inOneProcess ? [] : ['--cpu-prof-interval=10000']
+  const bundle = system === 'release' ? 'release/member' : 'member'
   const command =
     system === 'dskit'
       ? buildDskit()
-      : [process.execPath, ...sampling, ...nodeArguments('member', profile, `${measurement}-${system}-${members}`)]
+      : [process.execPath, ...sampling, ...nodeArguments(bundle, profile, `${measurement}-${system}-${members}`)]
   const coordinator = startInOwnNetwork(process.execPath, [bundlePath('coordinator')])
   try {
     const options = { ...systems[system], ...workload.options, readsRing: workload.readsRing }

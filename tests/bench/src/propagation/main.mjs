@@ -4,10 +4,10 @@ import { cpus, loadavg, totalmem } from 'node:os'
 import { goVersion, libraries } from '../go-side.mjs'
 import { changes } from '../messaging/store.mjs'
 import { startChild } from '../processes/child.mjs'
-import { buildBundles, resolveCommit } from './build.mjs'
+import { buildBundles, buildReleasedMember, resolveCommit } from './build.mjs'
 import { nodeArguments, runCluster, systems } from './cluster.mjs'
 import { print, writePage } from './page.mjs'
-import { comparisonRows, composedRow, rotatingWritersRows, summarize, throughputRows } from './rows.mjs'
+import { comparisonRows, composedRow, releaseRows, rotatingWritersRows, summarize, throughputRows } from './rows.mjs'
 import { workloads } from './workloads.mjs'
 
 const measurements = [...Object.keys(workloads), 'changes']
@@ -58,6 +58,7 @@ async function* measure(measurement, { systems: wanted, sizes, writes, runs, qui
       continue
     }
     const compared = wanted ?? workloads[measurement].systems
+    if (compared.includes('release')) await buildReleasedMember()
     const count = runs ?? (quick || profile ? 1 : workloads[measurement].runs)
     const results = Object.fromEntries(compared.map((system) => [system, []]))
     // The systems take turns, so that a drift of the machine's speed affects them alike.
@@ -72,6 +73,8 @@ async function* measure(measurement, { systems: wanted, sizes, writes, runs, qui
       )
     if (measured.composed && measured.default)
       yield composedRow({ ...run, system: 'composed' }, measured.composed, measured.default)
+    if (measured.encrypted && measured.release)
+      yield* releaseRows({ ...run, system: 'encrypted' }, measured.encrypted, measured.release)
   }
 }
 

@@ -13,6 +13,7 @@ const systemTitles = {
   default: 'hearsay, default profile',
   composed: 'hearsay, composed',
   encrypted: 'hearsay, encrypted',
+  release: 'latest release, encrypted',
 }
 
 const threeDigits = (value) => Number(value.toPrecision(3)).toLocaleString('en')
@@ -80,7 +81,7 @@ export function writePage(rows, environment) {
     "The clock starts just before the write and stops when the last member's watcher sees it. CPU and bytes are totals of all processes.",
     'Each hearsay process iterates over `ring.changes()`. Figures are medians of five runs, in which the systems take turns.',
     "The worst run is compared with dskit's best.",
-    'dskit has its default flags. The encrypted cluster has the default profile and `encryptionKeys`; dskit does not encrypt here.',
+    'dskit has its default flags. The encrypted clusters have the default profile and `encryptionKeys`; dskit does not encrypt here.',
     '',
     ...pivot(rows, 'registrations', bySystem, true),
     '',

@@ -43,7 +43,7 @@ export function comparisonRows(run, figures, dskit) {
     const row = { ...run, metric, what, unit, value: figures[metric] }
     if (dskit === undefined) return row
     const ratio = row.value / dskit[baseline]
-    if (maxRatio === undefined) return { ...row, ratio }
+    if (maxRatio === undefined || run.system === 'release') return { ...row, ratio }
     return { ...row, ratio, aim: { most: maxRatio, guard } }
   })
 }
@@ -70,6 +70,17 @@ export function composedRow(run, composed, nodes) {
     aim: { most: 1.25 },
   }
 }
+
+/** The median latency and the CPU time, as multiples of those of the latest release. */
+export const releaseRows = (run, today, release) =>
+  Object.entries({ medianMs: 'median ÷ release', cpuMs: 'CPU ÷ release' }).map(([metric, what]) => ({
+    ...run,
+    metric: `${metric}ToRelease`,
+    what,
+    unit: '×',
+    value: today[metric] / release[metric],
+    aim: { most: 1 },
+  }))
 
 /** The rows of the messaging benchmark's `changes`, in the shape of the other rows. */
 export const throughputRows = (rows) =>

@@ -11,7 +11,7 @@ const HEARTBEATS_PER_MEMBER = 6
  */
 export const workloads = {
   registrations: {
-    systems: ['dskit', 'default', 'encrypted'],
+    systems: ['dskit', 'encrypted', 'release'],
     runs: 5,
     sizes: (quick) => [quick ? QUICK_PROCESSES : PROCESSES],
     create: ({ members, quick, writes = quick ? 8 : 96 }) => ({
