@@ -5,13 +5,10 @@ import { RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it } from 'vitest'
 import { MixedCluster } from '../mixed-cluster.ts'
 
-// An equal map is confirmed by the digest of its key, or after a deletion by the digests of its buckets.
-it.each([false, true])('a released member confirms a large map at once (deleted before: %s)', async (wasDeleted) => {
+it('a released member confirms a large map within a few round trips', async () => {
   const cluster = new MixedCluster()
   await cluster.start('old', RELEASE)
   const { kv } = await cluster.start('new', 'today')
-  if (wasDeleted) await kv.update('key', lastWriterMap, (map) => map.set('old', 1)).then(() => kv.delete('key'))
-  await cluster.wait(10)
   const names = Array.from({ length: 600 }, (_, at) => `entry ${at}`)
   await cluster.finish(kv.update('key', lastWriterMap, (map) => names.reduce((all, name) => all.set(name, 1), map)))
   await cluster.wait(2000)

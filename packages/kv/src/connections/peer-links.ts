@@ -65,8 +65,9 @@ export class PeerLinks {
   readonly #opening = new Map<PeerLink, number>()
   #overlay: Overlay
   #isStale = true
-  /** Number of live members at the last refresh, including the local one. */
+  /** Number of live members at the last refresh. `#otherCount` excludes the local member. */
   #memberCount = 0
+  #otherCount = 0
   #unsupportedCount = 0
   readonly #greetings: Alarm
   readonly #timeouts: Alarm
@@ -112,7 +113,7 @@ export class PeerLinks {
 
   /** Whether some member is known to get changes only by gossip. */
   get hasGossipOnlyMember(): boolean {
-    return this.overlay.members.length < this.#memberCount - 1 || this.#unsupportedCount > 0
+    return this.overlay.members.length < this.#otherCount || this.#unsupportedCount > 0
   }
 
   /** Returns the members whose links are up. */
@@ -165,6 +166,7 @@ export class PeerLinks {
     const { host, peers, onConnected } = this.#options
     this.#isStale = false
     this.#memberCount = host.memberCount()
+    this.#otherCount = host.memberNames?.().length ?? this.#memberCount - 1
     const overlay = new Overlay(host.name ?? '', host.isGossipOnly ? [] : peers.names(), this.#overlay)
     this.#overlay = overlay
     const gone = [...this.#links.values()].filter(({ member }) => !overlay.has(member))

@@ -250,7 +250,7 @@ export class Sync {
     if (!hasBuckets && this.#isCheap(value)) return this.#sendPair(member, value)
     await this.#peers.sendAfterChanges(member, EMPTY_BATCH)
     const transfer = this.#transfer(member, 'confirmation')
-    if (hasBuckets) await transfer.confirmValue(value, this.#store.system.wallNow())
+    if (hasBuckets) await transfer.sendValue(value)
     else if (this.#store.channelOf(member)) await transfer.sendKeys([key])
     else return this.#sendPair(member, value)
     return transfer.end()

@@ -4,7 +4,6 @@ import { MAX_BATCH_BYTES } from '../connections/batches.ts'
 import { encodeBatch, encodeStoreMessage, MAX_PAIR_BYTES } from '../connections/messages.ts'
 import { type EncodedPair, encodeFullState } from '../replica/codec.ts'
 import { bucketOf, placeOf } from '../replica/digests.ts'
-import type { UnixMs } from '../types/system.ts'
 import type { Channel } from './channel.ts'
 import type { SyncDigests } from './digests.ts'
 import { type Check, MAX_CHECKED_KEYS, MAX_FRAGMENT_BYTES } from './messages.ts'
@@ -55,7 +54,7 @@ export class Transfer {
   /** The connection of the first reply. A restarted process has another, and may lack what its predecessor had. */
   #connectionId: number | undefined
 
-  /** Without a channel, only {@link confirmValue} is possible. */
+  /** Without a channel, only {@link sendValue} is possible. */
   constructor(store: TransferStore, member: string, channel: Channel | undefined, purpose: Purpose) {
     this.#store = store
     this.#member = member
@@ -79,39 +78,15 @@ export class Transfer {
         // Most of many writes have usually arrived by broadcast.
         const isFew = pairs && pairs.reduce((sum, { length }) => sum + length, 0) < MAX_FRAGMENT_BYTES
         const large = isFew ? undefined : largeValueOf(key)
-        if (large) await this.#sendBuckets(large)
+        if (large) await this.sendValue(large)
         else if (pairs) for (const pair of pairs) await this.#send(key, () => pair, false)
         else await this.#send(key, () => this.#store.pairOf(key), true)
       }
     }
   }
 
-  /**
-   * Sends what the member lacks of a large value, including its tombstones. The digest of a map or a set is updated
-   * with each change, whereas its buckets hash every entry. So if that digest is equal, only tombstones are left to send.
-   */
-  async confirmValue(value: Wanted, wallNow: UnixMs): Promise<void> {
-    const { key, type, state, deletedAt } = value
-    // The digest does not show whether the member knows of an earlier deletion of the key.
-    const hasDigest = this.#channel !== undefined && type.digestInSteps !== undefined && deletedAt === undefined
-    const visible = hasDigest ? type.dropTombstones(state, undefined) : undefined
-    if (!visible || visible.removedCount > NAMES_PER_PAIR || !(await this.#isEqual(key)))
-      return this.#sendBuckets(value)
-    const { change: tombstones } = type.merge(visible.state, state, wallNow)
-    if (tombstones !== undefined) await this.#send(key, () => payloadOf(value, tombstones), false)
-  }
-
-  /** Waits until the member has merged or rejected everything that was sent. Resolves with the rejected keys. */
-  async end(): Promise<string[]> {
-    // An empty batch asks for a receipt, which arrives after the leave notice of a member that is leaving too.
-    if (this.#batch.length > 0 || this.#purpose === 'leave') await this.#flush()
-    await Promise.all(this.#inFlight)
-    if (this.#purpose === 'call' && this.#hasSent) await this.#check({ type: 'keys', keys: [], digests: [] })
-    return [...this.#refused]
-  }
-
   /** Sends the buckets of a value's entries in which the member's value differs. */
-  async #sendBuckets(value: Wanted): Promise<void> {
+  async sendValue(value: Wanted): Promise<void> {
     const { key, type, state } = value
     const buckets = await this.#store.digests.ofValue(value)
     if (buckets === undefined) return void this.#refused.add(key)
@@ -124,6 +99,15 @@ export class Transfer {
       if (groups.length > 0 && groups.at(-1)!.length < NAMES_PER_PAIR) groups.at(-1)!.push(...names)
       else groups.push([...names])
     for (const names of groups) await this.#send(key, () => payloadOf(value, type.only!(state, names)), false)
+  }
+
+  /** Waits until the member has merged or rejected everything that was sent. Resolves with the rejected keys. */
+  async end(): Promise<string[]> {
+    // An empty batch asks for a receipt, which arrives after the leave notice of a member that is leaving too.
+    if (this.#batch.length > 0 || this.#purpose === 'leave') await this.#flush()
+    await Promise.all(this.#inFlight)
+    if (this.#purpose === 'call' && this.#hasSent) await this.#check({ type: 'keys', keys: [], digests: [] })
+    return [...this.#refused]
   }
 
   async #inDifferingBuckets(keys: readonly string[]): Promise<readonly string[]> {
@@ -152,16 +136,12 @@ export class Transfer {
   async #sendFragments(key: string, pair: EncodedPair): Promise<boolean> {
     const channel = this.#channel
     if (channel === undefined) return false
-    if (this.#largeCount !== channel.largeCount && (await this.#isEqual(key))) return true
+    const isEqual = async (): Promise<boolean> =>
+      (await this.#check({ type: 'keys', keys: [key], digests: await this.#store.digests.ofKeys([key]) })).size === 0
+    if (this.#largeCount !== channel.largeCount && (await isEqual())) return true
     this.#largeCount = ++channel.largeCount
     await channel.send({ type: 'queued', pairs: encodeFullState([pair]) })
-    return (await this.#isEqual(key)) || this.#purpose === 'call'
-  }
-
-  /** Whether the member has the same visible value of a key. */
-  async #isEqual(key: string): Promise<boolean> {
-    const digests = await this.#store.digests.ofKeys([key])
-    return (await this.#check({ type: 'keys', keys: [key], digests })).size === 0
+    return (await isEqual()) || this.#purpose === 'call'
   }
 
   async #flush(): Promise<void> {

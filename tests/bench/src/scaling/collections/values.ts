@@ -1,5 +1,6 @@
 /** The parts of one value. */
 import assert from 'node:assert/strict'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { ValueType } from '@hearsay/kv'
 import { counter, type HearsayNode, lastWriterMap, orSet } from '@hearsay/node'
 import { type Collections, editedIndex, startPair, until, whole } from '../collection.ts'
@@ -7,6 +8,9 @@ import { interfacesOf } from '../interfaces.ts'
 
 const KEY = 'value'
 const PARTS_PER_WRITE = 1000
+const LARGE_ENTRY_BYTES = 20_000
+/** Time after which a change has left with its batch. */
+const BROADCAST_MS = 5
 
 /** A key on two connected nodes. */
 interface ReplicatedValue<State> {
@@ -63,6 +67,12 @@ export const values: Collections = {
             edit(turn).then(() => assert.equal([...get().entries()].length, size)),
           '`GET /api/v1/kv/{key}` after an edit': (turn) => edit(turn).then(() => http(`GET /api/v1/kv/${KEY}`)),
           '`GET /memberlist` of the key': () => http(`GET /memberlist?viewKey=${KEY}&format=json`),
+          // So large a difference from the last confirmation is found by hashing every entry, as in a first call.
+          '`KvStore.whenPropagated` that compares the entries': async (turn) => {
+            await update((map) => map.set('large', String(turn).padEnd(LARGE_ENTRY_BYTES)))
+            await sleep(BROADCAST_MS)
+            await node.kv.whenPropagated(KEY)
+          },
         }),
       }
     },
