@@ -4,6 +4,7 @@
 import { readFileSync } from 'node:fs'
 import { builtinsByCall } from './builtins.mjs'
 import { writeDeclarations } from './declarations.mjs'
+import { moveTrailingDots } from './line-breaks.mjs'
 import { INTERNAL_ENTRY, OWN_PACKAGE, PUBLIC_ENTRY, throughInternalEntries, writePublicEntry } from './modules.mjs'
 
 /** @typedef {import('tsup').Options} Options */
@@ -54,7 +55,7 @@ export function library(entry = [PUBLIC_ENTRY], andThen) {
     removeNodeProtocol: false,
     noExternal: [OWN_PACKAGE],
     esbuildPlugins: [throughInternalEntries, builtinsByCall],
-    plugins: [{ name: 'class-names', renderChunk: (code) => ({ code: restoreClassNames(code) }) }],
+    plugins: [{ name: 'repairs', renderChunk: (code) => ({ code: moveTrailingDots(restoreClassNames(code)) }) }],
     async onSuccess() {
       if (hasInternal) await writePublicEntry()
       writeDeclarations(entry)
