@@ -62,10 +62,20 @@ export class AppController {
 export class AppModule {}
 `
 
-const spec = `import '@hearsay/admin'
+const packagesSpec = `import '@hearsay/admin'
 import '@hearsay/lease'
+import '@hearsay/sharding'
 import '@hearsay/socket.io-adapter'
 import { createNode, memoryNetwork } from '@hearsay/node'
+
+test('a node starts and leaves', async () => {
+  const node = await createNode({ transport: memoryNetwork() })
+  expect(node.members()).toHaveLength(1)
+  await node.leave()
+}, 30_000)
+`
+
+const spec = `import { createNode, memoryNetwork } from '@hearsay/node'
 import { Test } from '@nestjs/testing'
 import { NODE } from './cluster.module'
 import { AppController, AppModule } from './app.module'
@@ -100,7 +110,7 @@ const compilerOptions = {
   outDir: 'dist',
 }
 
-/** @param {string} folder A project with {@link FRAMEWORK_PACKAGES} and the packages that `spec` imports. */
+/** @param {string} folder A project with {@link FRAMEWORK_PACKAGES} and the packages that `packagesSpec` imports. */
 export async function checkFrameworks(folder) {
   await check('the NestJS application compiles', () => {
     writeFiles(folder, {
@@ -109,6 +119,7 @@ export async function checkFrameworks(folder) {
       'main.ts': replaced(sample('main.ts'), '}\nvoid', `${holdUpgraded('app.getHttpServer()')}\n}\nvoid`),
       'app.module.ts': appModule,
       'app.spec.ts': spec,
+      'packages.spec.ts': packagesSpec,
       'tsconfig.json': JSON.stringify({ compilerOptions, files: ['main.ts'] }),
     })
     run(process.execPath, ['node_modules/typescript/bin/tsc'], folder)
@@ -125,11 +136,17 @@ export async function checkFrameworks(folder) {
     checkLeaves('NestJS', () => 'dist/main.js', { status: null, endsKeepAlive: true }),
   ])
 
-  await check('Jest tests the NestJS application, and finds no open handle', () => {
+  const assertJestPasses = (count, nodeFlags, args) => {
     const jest = ['node_modules/jest/bin/jest.js', '--detectOpenHandles', '--json', '--cacheDirectory=.jest']
-    const { numPassedTests, openHandles } = JSON.parse(run(process.execPath, jest, folder))
-    assert.deepEqual({ numPassedTests, openHandles }, { numPassedTests: 2, openHandles: [] })
-  })
+    const { numPassedTests, openHandles } = JSON.parse(run(process.execPath, [...nodeFlags, ...jest, ...args], folder))
+    assert.deepEqual({ numPassedTests, openHandles }, { numPassedTests: count, openHandles: [] })
+  }
+  await check('Jest tests the NestJS application with the flag, and finds no open handle', () =>
+    assertJestPasses(3, ['--experimental-vm-modules'], ['--config', JSON.stringify({ preset: 'ts-jest' })]),
+  )
+  await check("Jest converts the packages with the manual's configuration", () =>
+    assertJestPasses(1, [], ['packages.spec.ts']),
+  )
 }
 
 function writeWithRoutes(folder, name) {

@@ -21,6 +21,7 @@ export interface Break {
 
 export const BREAKS: readonly Break[] = [
   { changeset: 'node-26' },
+  { changeset: 'jest-transforms-hono' },
   { changeset: 'unsaved-writes-fail-the-leave' },
   { changeset: 'update-gets-its-own-copy' },
   { changeset: 'start-waits-for-the-store' },
