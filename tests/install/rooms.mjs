@@ -181,10 +181,16 @@ class Service {
     this.database = database
   }
 
-  /** Starts a process with `--save-ms`, which must still be accepted. */
-  start() {
-    const seeds = this.servers.flatMap(({ gossip }) => ['--join', gossip])
-    return this.startWith(`server-${this.#children.length}`, [...seeds, '--save-ms', '86400000'])
+  /**
+   * Starts a process with `--save-ms`, which must still be accepted. Its seeds include itself, as with a DNS name. It
+   * would otherwise count as a job, whose leave rejects if its seeds have crashed.
+   */
+  async start() {
+    const port = await freePort()
+    const others = this.servers.map(({ gossip }) => gossip)
+    const seeds = others.length === 0 ? [] : [...others, `127.0.0.1:${port}`].flatMap((seed) => ['--join', seed])
+    const flags = ['--gossip', `${port}`, ...seeds, '--save-ms', '86400000']
+    return this.startWith(`server-${this.#children.length}`, flags)
   }
 
   /**
