@@ -1,5 +1,5 @@
 /** Three members on virtual time, and a peer that sends them forged messages as fast as they read. */
-import { setFlagsFromString } from 'node:v8'
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import type { Transport } from '@hearsay/transport'
 import { runs } from '@hearsay/vitest-config/runs'
@@ -51,15 +51,17 @@ export const nack = (seqNo: number): PacketMessage => ({ type: 'nack', seqNo })
 setFlagsFromString('--expose_gc')
 const collectGarbage = runInNewContext('gc') as () => void
 /**
- * Returns the memory in use. Buffers are freed only after the objects that held them, so it collects garbage until
+ * Returns the memory that data uses. Buffers are freed only after the objects that held them, so it collects garbage until
  * usage stops falling.
  */
 export const heapBytes = (): number => {
   for (let before = Number.POSITIVE_INFINITY; ;) {
     collectGarbage()
-    const { heapUsed, arrayBuffers } = process.memoryUsage()
-    if (heapUsed + arrayBuffers > before - 10_000) return before
-    before = heapUsed + arrayBuffers
+    // Compiled code and bytecode grow with what the process has run for the first time, and not with the members.
+    const spaces = getHeapSpaceStatistics().filter(({ space_name }) => !/code|trusted/.test(space_name))
+    const used = spaces.reduce((sum, space) => sum + space.space_used_size, process.memoryUsage().arrayBuffers)
+    if (used > before - 10_000) return before
+    before = used
   }
 }
 
