@@ -1,5 +1,4 @@
 /** Takes a simulated cluster from its cold start to a crash, checks each phase, and reports its cost. */
-import { setFlagsFromString } from 'node:v8'
 import { defineKey, type HearsayNode } from '@hearsay/node'
 import { ByteCounter } from '@hearsay/test-kit/simulation/byte-counter.ts'
 import { codeLogger } from '@hearsay/test-kit/simulation/loggers.ts'
@@ -55,8 +54,6 @@ const KEY = defineKey<string>('greeting')
 /** The keys on whose owners all members must agree. */
 const SAMPLE_KEYS = Array.from({ length: 200 }, (_, index) => `key-${index}`)
 
-// Otherwise the packets' buffers start one full garbage collection after another, which doubles a large run's time.
-setFlagsFromString('--external-memory-accounted-in-global-limit')
 process.on('disconnect', () => process.exit())
 const { bundle, count, seed, hasTopic, only } = JSON.parse(process.argv[2]!) as SizingOrders
 const startReplica = await loadService(bundle, hasTopic)

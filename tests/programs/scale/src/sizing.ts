@@ -16,6 +16,17 @@ const COLUMNS = [
   'warnings in all',
 ]
 
+/** By default, the packets' buffers start one full garbage collection after another, which doubles a large run's time. */
+const HEAP_FLAGS = [
+  '--expose-gc',
+  '--external-memory-accounted-in-global-limit',
+  '--external-memory-max-growing-factor=3',
+  '--heap-growing-percent=40',
+  '--initial-old-space-size=6144',
+  '--max-old-space-size=14336',
+  '--max-semi-space-size=128',
+]
+
 /** Reports after each phase, because a large cluster takes minutes. The recorded rows of other sizes are kept. */
 export async function sizing(
   sizes: readonly number[],
@@ -59,8 +70,7 @@ export async function coldStart(count: number, write = false): Promise<number> {
 
 /** Each run has its own process, so that it inherits no heap and no optimized code. */
 async function simulate(orders: SizingOrders, onPhase: (cost: Cost) => void): Promise<void> {
-  const execArgv = ['--expose-gc', '--max-old-space-size=12288', '--max-semi-space-size=64']
-  const child = fork(built('sizing-process'), [JSON.stringify(orders)], { execArgv })
+  const child = fork(built('sizing-process'), [JSON.stringify(orders)], { execArgv: HEAP_FLAGS })
   child.on('message', (cost) => onPhase(cost as Cost))
   const [code, signal] = await once(child, 'close')
   if (code !== 0) throw new Error(`the simulation of ${orders.count} members ended with ${code ?? signal}`)
