@@ -1,13 +1,14 @@
 // Builds a clean checkout, and publishes every package whose version is not in the registry yet. `--dry-run` does
 // everything except publishing, and lists the contents of each package. `--registry=URL` overrides npm's registry.
 
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative, sep } from 'node:path'
 import { parseArgs } from 'node:util'
 import { root, say } from '../bootstrap/checkout.mjs'
 import { run, runAttached } from '../bootstrap/commands.mjs'
 import { install } from '../bootstrap/install.mjs'
+import { pendingChangesets } from './pending-changesets.mjs'
 import { published } from './published.mjs'
 import { linkToRepository } from './readme.mjs'
 import { repositoryOf } from './repository.mjs'
@@ -76,16 +77,6 @@ function targetRegistry() {
   if (requested && new URL(requested).origin !== new URL(scoped).origin)
     refuse(`npm would publish to ${scoped} instead of ${requested}. Remove "@hearsay:registry" from your .npmrc.`)
   return scoped
-}
-
-/** @returns {string[]} */
-function pendingChangesets() {
-  // In prerelease mode, applied changesets stay in the folder, and this file lists them.
-  const prerelease = join(root, '.changeset/pre.json')
-  const applied = existsSync(prerelease) ? JSON.parse(readFileSync(prerelease, 'utf8')).changesets : []
-  return readdirSync(join(root, '.changeset')).filter(
-    (file) => file.endsWith('.md') && file !== 'README.md' && !applied.includes(file.slice(0, -'.md'.length)),
-  )
 }
 
 /** Returns a temporary workspace with the packages as they are published, so that the checkout is never edited. */

@@ -1,15 +1,18 @@
 // Turns the changesets into a version and changelogs. Also sets that version where Changesets does not: in the root
 // manifest, which installs from git read, and in the manual.
 
-import { readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../bootstrap/checkout.mjs'
 import { runAttached } from '../bootstrap/commands.mjs'
 import { install } from '../bootstrap/install.mjs'
 import { sourceFiles } from '../bootstrap/source-files.mjs'
+import { pendingChangesets } from './pending-changesets.mjs'
 
 await install()
-runAttached('changeset', ['version'])
+// Changesets fails if it has nothing to do, but a release may publish the committed version.
+const isPrerelease = existsSync(join(root, '.changeset/pre.json'))
+if (isPrerelease || pendingChangesets().length > 0) runAttached('changeset', ['version'])
 const { version } = JSON.parse(readFileSync(join(root, 'apps/node/package.json'), 'utf8'))
 setVersion('package.json', /(?<="version": ")[^"]+/)
 for (const page of sourceFiles(root).filter((file) => /(?<!CHANGELOG)\.md$/.test(file)))
