@@ -2,6 +2,7 @@
 // Method: real sockets on loopback, with and without 127.0.0.0/8 among the networks.
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
+import { hasLoopbackRange } from '@hearsay/transport/test/host-network.ts'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { createNode } from '../src/create-node.ts'
 import type { HearsayNode } from '../src/node.ts'
@@ -54,7 +55,7 @@ describe.each(['udp', 'tcp'] as const)('allowedCidrs over %s', (transport) => {
   })
 
   // Only Linux has all of 127.0.0.0/8. The route to each of its addresses has the source 127.0.0.1.
-  describe.runIf(process.platform === 'linux')("that exclude the route's source address", () => {
+  describe.runIf(hasLoopbackRange)("that exclude the route's source address", () => {
     const allowedCidrs = ['127.0.1.0/24']
 
     it.each<[string, (ip: string) => NodeOptions]>([
@@ -90,7 +91,7 @@ describe.each(['udp', 'tcp'] as const)('allowedCidrs over %s', (transport) => {
     })
   })
 
-  it.runIf(process.platform === 'linux')("leaves a dial unbound if the route's source address is allowed", async () => {
+  it.runIf(hasLoopbackRange)("leaves a dial unbound if the route's source address is allowed", async () => {
     const sources = new Set<string | undefined>()
     const seed = createServer((socket) => sources.add(socket.remoteAddress) && socket.destroy())
     await once(seed.listen(0, '127.0.1.1'), 'listening')

@@ -12,6 +12,16 @@ import { run } from '@hearsay/bootstrap/commands.mjs'
 /** These need a second loopback address or large datagrams. `npm test` runs them on plain Linux. */
 const NEED_LINUX_NETWORK = [
   "apps/node/test/mistakes.test.ts: a seed without a port at the node's own dedicated loopback address causes no warning",
+  ...['udp', 'tcp'].flatMap((transport) =>
+    [
+      ...[
+        'let members that are bound to one address join, probe and call each other',
+        'let members that are bound to an excluded address first join, probe and call each other',
+        'make a member name a peer that it omits from its list',
+      ].map((title) => `that exclude the route's source address ${title}`),
+      "leaves a dial unbound if the route's source address is allowed",
+    ].map((title) => `apps/node/test/allowed-cidrs.test.ts: allowedCidrs over ${transport} ${title}`),
+  ),
   ...['UDP and TCP', 'TCP with dskit framing'].flatMap((transport) =>
     [
       'listens on every bind address, using the port assigned to the first',
