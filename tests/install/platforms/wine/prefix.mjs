@@ -1,7 +1,7 @@
 // A Wine prefix with Node.js for Windows, installed where its installer puts it.
 
 import { spawnSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { run } from '@hearsay/bootstrap/commands.mjs'
 import { findProgram, requirePrograms } from '@hearsay/test-kit/processes/debian-packages.mjs'
@@ -16,6 +16,19 @@ const NAMESPACES = ['--net', '--pid', '--fork', '--kill-child', '--mount-proc']
 const WITHOUT_ASLR = ['setarch', '--addr-no-randomize']
 
 /** @typedef {{ cwd?: string, env?: Record<string, string>, timeoutMs?: number, isAttached?: boolean }} RunOptions */
+
+/**
+ * V8 reserves address space with placeholders if it finds `VirtualAlloc2`, which Wine 8 exports without supporting them.
+ * With that name changed in the executable, V8 takes the route that it has for earlier versions of Windows.
+ *
+ * @param {Buffer} executable
+ */
+function withoutPlaceholders(executable) {
+  const at = executable.indexOf('VirtualAlloc2\0')
+  if (at < 0) throw new Error(`${NODE_PACKAGE} does not look up VirtualAlloc2, so delete this workaround`)
+  executable.write('VirtualAllocX', at)
+  return executable
+}
 
 export class WinePrefix {
   #folder
@@ -40,7 +53,7 @@ export class WinePrefix {
     for (const shim of ['npm.cmd', 'npx.cmd']) cpSync(join(npm, 'bin', shim), join(nodejs, shim))
     const tarball = run('npm', ['pack', '--silent', NODE_PACKAGE], this.#folder).trim()
     run('tar', ['-xzf', tarball, '--strip-components=2', 'package/bin/node.exe'], this.#folder)
-    renameSync(join(this.#folder, 'node.exe'), join(nodejs, 'node.exe'))
+    writeFileSync(join(nodejs, 'node.exe'), withoutPlaceholders(readFileSync(join(this.#folder, 'node.exe'))))
   }
 
   /**
