@@ -18,7 +18,7 @@ const env = {
  * @type {typeof spawnSync}
  */
 const spawn = (...args) =>
-  process.platform === 'win32' ? createRequire(import.meta.url)('cross-spawn').sync(...args) : spawnSync(...args)
+  process.platform === 'win32' ? createRequire(import.meta.url)('cross-spawn').spawnSync(...args) : spawnSync(...args)
 
 /** Runs a command and returns its output. Throws an error with the full output if it fails. */
 export function run(file, args, cwd, more = {}) {
