@@ -92,7 +92,9 @@ function hoistWorkspace(clone) {
 function writeCommandShims(bin) {
   for (const entry of readdirSync(bin, { withFileTypes: true }).filter((each) => each.isSymbolicLink())) {
     const link = join(bin, entry.name)
-    writeFileSync(`${link}.cmd`, `@node "%~dp0${readlinkSync(link).replaceAll('/', '\\')}" %*\r\n`)
+    // pnpm's command is a shell script, and the batch file beside it relies on what Wine's cmd.exe lacks.
+    const target = entry.name === 'pnpm' ? '../pnpm/bin/pnpm.mjs' : readlinkSync(link)
+    writeFileSync(`${link}.cmd`, `@node "%~dp0${target.replaceAll('/', '\\')}" %*\r\n`)
     rmSync(link)
   }
 }
