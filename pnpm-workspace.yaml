@@ -97,6 +97,8 @@ overrides:
 engineStrict: true
 strictPeerDependencies: true
 pmOnFail: ignore
+# Otherwise each of the scripts that turbo runs at once may start an install of its own.
+verifyDepsBeforeRun: false
 updateNotifier: false
 # Some dependencies ship instructions for editors, which every install would offer to link.
 skills: { dirs: [] }
