@@ -9,7 +9,8 @@ import { tmpdir } from 'node:os'
 import { dirname, join, relative, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
+/** @type {(name: string) => string} */
+const folderOf = (name) => dirname(fileURLToPath(import.meta.resolve(`${name}/package.json`)))
 
 /** A relative module specifier after `from` or `import`, with the path captured without its extension. */
 const RELATIVE_IMPORT = /(\b(?:from|import)\s*\(?\s*["'])(\.\.?\/[^"']+)\.ts(?=["'])/g
@@ -56,7 +57,7 @@ function emit(entries, folder, outDir) {
     stripInternal: true,
     rootDir: resolve(folder, 'src'),
     outDir,
-    typeRoots: [join(root, 'node_modules/@types')],
+    typeRoots: [dirname(folderOf('@types/node'))],
   }
   const files = entries.map((entry) => resolve(folder, entry))
   writeFileSync(
@@ -64,6 +65,6 @@ function emit(entries, folder, outDir) {
     JSON.stringify({ extends: resolve(folder, 'tsconfig.json'), compilerOptions, files, include: [] }),
   )
   // turbo already builds packages in parallel, and further threads repeat each other's work.
-  const args = [join(root, 'node_modules/typescript7/bin/tsc'), '--project', project, '--singleThreaded']
+  const args = [join(folderOf('typescript7'), 'bin/tsc'), '--project', project, '--singleThreaded']
   execFileSync(process.execPath, args, { stdio: 'inherit' })
 }
