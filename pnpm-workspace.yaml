@@ -96,6 +96,8 @@ overrides:
   "@opentelemetry/*>@opentelemetry/api:peer": ^1.10.0
 engineStrict: true
 strictPeerDependencies: true
+# The installed pnpm is used. `devEngines` in package.json says the same to a pnpm that builds hearsay as a git
+# dependency. It would otherwise download the pinned version, which fails behind a mirror that serves no signatures.
 pmOnFail: ignore
 # Otherwise each of the scripts that turbo runs at once may start an install of its own.
 verifyDepsBeforeRun: false
