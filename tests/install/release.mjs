@@ -145,6 +145,9 @@ async function rehearseNextRelease(url, shell) {
       assert.equal((await get(`${url}${name}/${version}`)).status, 404)
     }
   })
+  await check('the dry run leaves the checkout clean', async () =>
+    assert.equal(await shell('git status --porcelain'), ''),
+  )
   await shell(ADD_REMOTE)
   await check("without pending changesets, the README's commands publish the committed version", async () => {
     assert.deepEqual(changesets(), [])
