@@ -2,7 +2,7 @@
 // Method: real processes and a dskit lifecycler share the ring. The test writes throughout, and keeps its own ledger.
 
 import { randomBytes } from 'node:crypto'
-import { appendFileSync, readFileSync } from 'node:fs'
+import { appendFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { DskitPeer } from '@hearsay/test-kit/go/dskit-peer.ts'
 import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
@@ -40,7 +40,17 @@ it('reads every acknowledged write beside dskit, through a scale-up, a deploy, a
   await deployment.start(added)
   await expectAllReadable(ledger, 'distributor-2', 'after the scale-up')
   const logOf = (name: string): string => join(deployment.folder, 'data', name, 'samples.jsonl')
-  await waitFor('the new ingesters receive writes', () => added.every((name) => readFileSync(logOf(name)).length > 0))
+  const withoutWrites = (): string[] => added.filter((name) => statSync(logOf(name)).size === 0)
+  // Tokens are random, so an ingester may own none of the ledger's few series. It owns some of these.
+  const spread = Array.from({ length: 200 }, (_, index) => ({ series: `spread-${index}`, time: 0, value: 1 }))
+  await waitFor(
+    'the new ingesters receive writes',
+    async () => {
+      await deployment.request('distributor-1', 'POST', '/samples?tenant=wide', spread)
+      return withoutWrites().length === 0
+    },
+    { view: withoutWrites },
+  )
 
   for (const names of [zone('a'), [...zone('b'), 'distributor-1'], ...nightlyOnly(zone('c'))]) {
     expect(await deployment.stop(names, 'SIGTERM')).toEqual(names.map(() => 0))
