@@ -3,5 +3,5 @@ import { defineProject } from 'vitest/config'
 
 export default defineProject({
   ...shared,
-  test: { ...nativeSources, name: 'example-failover', testTimeout: usual.testTimeout },
+  test: { ...nativeSources, name: 'example-failover', testTimeout: usual.testTimeout, maxWorkers: usual.maxWorkers },
 })

@@ -1,7 +1,13 @@
-import { nativeSources, shared } from '@hearsay/vitest-config'
+import { nativeSources, shared, usual } from '@hearsay/vitest-config'
 import { defineProject } from 'vitest/config'
 
 export default defineProject({
   ...shared,
-  test: { ...nativeSources, name: 'example-job-runner', testTimeout: 300_000, hookTimeout: 300_000 },
+  test: {
+    ...nativeSources,
+    name: 'example-job-runner',
+    testTimeout: usual.testTimeout,
+    hookTimeout: usual.testTimeout,
+    maxWorkers: usual.maxWorkers,
+  },
 })

@@ -1,4 +1,4 @@
-import { nativeSources, shared } from '@hearsay/vitest-config'
+import { nativeSources, shared, usual } from '@hearsay/vitest-config'
 import { defineProject } from 'vitest/config'
 
 export default defineProject({
@@ -7,7 +7,8 @@ export default defineProject({
     ...nativeSources,
     name: 'example-socket.io-chat',
     include: ['test/*.test.js'],
-    testTimeout: 300_000,
-    hookTimeout: 300_000,
+    testTimeout: usual.testTimeout,
+    hookTimeout: usual.testTimeout,
+    maxWorkers: usual.maxWorkers,
   },
 })

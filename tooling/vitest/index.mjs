@@ -1,6 +1,7 @@
 // @ts-check
 // The settings of Vitest. They are JavaScript, because Vite does not compile a package that its configuration imports.
 
+import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import { isFull } from './runs.mjs'
 
@@ -59,4 +60,7 @@ export const usual = {
   // Reloading the sources for each file would take longer than its tests. Tests must restore any global state that they
   // change.
   isolate: false,
+  // One more than two cores, because many tests wait for a timer. Each further worker loads and optimizes the sources
+  // again. Every project must set this: one that does not extend the root configuration gets one worker on two cores.
+  maxWorkers: Math.max(3, availableParallelism() - 1),
 }

@@ -1,6 +1,6 @@
 // Tests that need Chromium. They are not part of `npm test`; tests/programs/browser/main.mjs runs them.
 
-import { nativeSources, shared } from '@hearsay/vitest-config'
+import { nativeSources, shared, usual } from '@hearsay/vitest-config'
 import { defineConfig } from 'vitest/config'
 
 export default defineConfig({
@@ -9,7 +9,8 @@ export default defineConfig({
     ...nativeSources,
     name: 'Socket.IO chat in a browser',
     include: ['*.test.js'],
-    testTimeout: 300_000,
-    hookTimeout: 300_000,
+    testTimeout: usual.testTimeout,
+    hookTimeout: usual.testTimeout,
+    maxWorkers: usual.maxWorkers,
   },
 })

@@ -10,8 +10,9 @@ export default defineConfig({
     name: 'live page in a browser',
     include: ['*.test.ts'],
     exclude: usual.exclude,
-    testTimeout: 300_000,
-    hookTimeout: 300_000,
+    testTimeout: usual.testTimeout,
+    hookTimeout: usual.testTimeout,
+    maxWorkers: usual.maxWorkers,
     isolate: false,
   },
 })

@@ -9,7 +9,5 @@ export default defineConfig({
     projects: ['tests/programs/browser/demo', 'packages/admin/browser', 'examples/socket.io-chat/browser'].map(
       (folder) => join(root, folder),
     ),
-    // The tests mostly wait for real members to fail and recover, so that three files fit on two cores.
-    maxWorkers: 3,
   },
 })
