@@ -5,10 +5,11 @@ import * as lease from '@hearsay/lease'
 import { createLeases, etcdLeases, type LeaseState } from '@hearsay/lease'
 import { leaseStoreTests } from '@hearsay/lease/test-kit'
 import { HOST } from '@hearsay/test-kit/processes/programs.ts'
+import { startNetwork } from '@hearsay/test-kit/servers/cut-network.ts'
 import { startEtcd } from '@hearsay/test-kit/servers/etcd.ts'
 import * as cockatiel from 'cockatiel'
 import { Etcd3, type IOptions } from 'etcd3'
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest'
 import { crowd } from '../src/crowd.ts'
 import { runSample } from '../src/readme.ts'
 
@@ -214,16 +215,20 @@ it('keeps a lease across an etcd restart, and receives change events afterwards'
 })
 
 it('keeps a lease through a 1 s outage if the client retries immediately, and otherwise suggests faultHandling', async () => {
-  const [first, second] = [{ faultHandling: { host: () => cockatiel.noop } }, {}].map((options) =>
-    createLeases({ store: etcdLeases(open(options)), durationMs: 4000, logger: false }),
-  )
+  // A restart of the server would lengthen the outage by seconds on a busy machine.
+  const network = await startNetwork(server.port)
+  onTestFinished(() => network.close())
+  const [first, second] = [{ faultHandling: { host: () => cockatiel.noop } }, {}].map((options) => {
+    const store = etcdLeases(open({ hosts: `http://${HOST}:${network.port}`, ...options }))
+    return createLeases({ store, durationMs: 4000, logger: false })
+  })
   const untilLost = ({ signal }: lease.HeldLease) => new Promise((resolve) => signal.addEventListener('abort', resolve))
   const held = await first!.hold('outage')
   const lost = second!.run('outage-2', untilLost)
   await sleep(800)
-  await server.stop()
+  network.fail('closed')
   await sleep(1000)
-  await server.start()
+  network.heal()
   await expect(lost).rejects.toMatchObject({ code: 'LOST', message: expect.stringContaining('`faultHandling: {') })
   const isHeld = held.isHeld
   await held.release()
