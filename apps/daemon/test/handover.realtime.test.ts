@@ -2,6 +2,7 @@
 // nodes on loopback, and a daemon that does not know the ring's definition.
 
 import { HandoverRing, ITEM_COUNT } from '@hearsay/test-kit/processes/handover-ring.ts'
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { expect, it, onTestFinished } from 'vitest'
 import { command } from '../src/command.ts'
 import type { ReadyLine } from '../src/daemon.ts'
@@ -61,7 +62,7 @@ it(
   TEST_TIMEOUT_MS,
 )
 
-it.each(['daemon', 'seed'] as const)(
+it.each(['daemon', ...nightlyOnly('seed')] as const)(
   'forget through a %s restores the replicas, and needs --accept-loss if it cannot',
   async (way) => {
     const { ring, shown, ids, ...ways } = await stage(['a', 'b', 'c', 'd'])

@@ -5,6 +5,7 @@ import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { HOST } from '@hearsay/test-kit/processes/programs.ts'
 import { USER } from '@hearsay/test-kit/servers/postgres.ts'
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { build } from 'esbuild'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { usePostgres } from '../src/postgres-fixture.ts'
@@ -86,9 +87,8 @@ async function killAll(hosts: readonly Host[], start: Start): Promise<void> {
 }
 
 it.each([
-  ['a deploy that replaces every host', deploy],
   ['a kill -9 of one host', (hosts: readonly Host[]) => stop(hosts[0]!, 'SIGKILL')],
-  ['a kill -9 of every host', killAll],
+  ...nightlyOnly(['a deploy that replaces every host', deploy], ['a kill -9 of every host', killAll]),
 ])('each of 100 deadlines fires once, and not early, after %s', async (_, fault) => {
   const database = await createDatabase(blockWith('CREATE TABLE auctions') + LOG_CLOSINGS)
   const url = `postgres://${USER}@${HOST}:${database.port}/${database.name}`

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { json, program, start, useBundle } from '@hearsay/daemon/test/daemon-process.ts'
 import { apiToken, TOKEN_FILE } from '@hearsay/test-kit/processes/http-api.ts'
 import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { describe, expect, it, onTestFinished } from 'vitest'
 
 const DISK_BYTES = 256 * 1024
@@ -54,10 +55,12 @@ async function startDaemon(...flags: string[]) {
 // A remount fails during the moment in which the lock's heartbeat has its file open.
 const READ_ONLY = 'until mount -o remount,ro "$0"; do :; done'
 
-const withFailingDisks = describe.runIf(process.platform === 'linux').each([
-  { code: 'ENOSPC', fail: `head -c ${DISK_BYTES} /dev/zero > "$0/fill" 2>&- || true`, repair: 'rm "$0/fill"' },
-  { code: 'EROFS', fail: READ_ONLY, repair: 'mount -o remount,rw "$0"' },
-])
+const withFailingDisks = describe
+  .runIf(process.platform === 'linux')
+  .each([
+    { code: 'ENOSPC', fail: `head -c ${DISK_BYTES} /dev/zero > "$0/fill" 2>&- || true`, repair: 'rm "$0/fill"' },
+    ...nightlyOnly({ code: 'EROFS', fail: READ_ONLY, repair: 'mount -o remount,rw "$0"' }),
+  ])
 
 withFailingDisks('a lone daemon whose disk fails with $code', ({ code, fail, repair }) => {
   it('exits with 1, and names the cause', async () => {

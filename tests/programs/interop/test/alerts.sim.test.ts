@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { lastWriterMap, register } from '@hearsay/kv'
 import { defineRing, type HearsayNode, type NodeOptions } from '@hearsay/node'
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { afterEach, expect, it } from 'vitest'
 import { RecordedCluster } from '../src/recorded-metrics.ts'
 
@@ -119,8 +120,10 @@ const [key, otherKey] = [1, 2].map((byte) => new Uint8Array(32).fill(byte))
 it.each<[of: string, stranger: NodeOptions, members: NodeOptions]>([
   ['another label', { label: 'other' }, { label: 'ours' }],
   ['another key', { encryptionKeys: [otherKey!] }, { encryptionKeys: [key!] }],
-  ['no key', {}, { encryptionKeys: [key!] }],
-  ['a key where members have none', { encryptionKeys: [otherKey!] }, {}],
+  ...nightlyOnly<[string, NodeOptions, NodeOptions]>(
+    ['no key', {}, { encryptionKeys: [key!] }],
+    ['a key where members have none', { encryptionKeys: [otherKey!] }, {}],
+  ),
   ['an address that is not allowed', {}, { allowedCidrs: ['10.0.0.0/30', '10.0.0.4/32'] }],
 ])('GossipRefusesPeers fires for a foreign node with %s', (_of, stranger, members) =>
   alertsAfter(['GossipRefusesPeers'], () => cluster.start('stranger', stranger, false), members),

@@ -81,7 +81,8 @@ function runsOf(isNightly: boolean, firstExplored: string | undefined): Run[] {
   const regressions = failedSeeds.flatMap(({ command, seeds, reason }) =>
     seeds.map((seed) => ({ line: command.replace('SEED', `${seed}`), earlierFailure: reason })),
   )
-  return [...regressions, ...simulations.map(({ line, gate }) => ({ line: `${line} --seeds ${gate}` }))]
+  const sampled = simulations.filter(({ gate }) => gate > 0)
+  return [...regressions, ...sampled.map(({ line, gate }) => ({ line: `${line} --seeds ${gate}` }))]
 }
 
 /** Runs the commands in this process, where they share compiled code, and prints the output of those that fail. */

@@ -10,13 +10,14 @@ export interface SampledSimulation {
 }
 
 export const simulations: readonly SampledSimulation[] = [
-  { line: 'routine', gate: 12, nightly: 60 },
+  { line: 'routine', gate: 4, nightly: 68 },
   // Seed 16 is a bulk job without messaging, whose writes only the handover saves.
   { line: 'routine --composed', gate: 16, nightly: 60 },
   { line: 'nodes', gate: 2, nightly: 12 },
   { line: 'delivery', gate: 4, nightly: 50 },
   { line: 'outages', gate: 6, nightly: 60 },
-  { line: 'zones', gate: 1, nightly: 8 },
+  // One seed can take 40 s, and the gate already runs those that have failed.
+  { line: 'zones', gate: 0, nightly: 9 },
   { line: 'replicas', gate: 1, nightly: 40 },
   { line: 'replicas --faults', gate: 1, nightly: 40 },
   { line: 'replicas --handover', gate: 2, nightly: 80 },

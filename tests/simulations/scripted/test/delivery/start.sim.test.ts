@@ -1,6 +1,7 @@
 // Goal: once `createNode` has resolved, a member misses nothing and can call everyone. Method: nodes on virtual time.
 import { Memberlist } from '@hearsay/membership'
 import { Cluster, type Member, trio, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { expect, it } from 'vitest'
 
 /** Starts a member that answers `name`, and records its messages and gaps. */
@@ -27,29 +28,28 @@ async function startMs(cluster: Cluster, name: string, seed?: Member): Promise<n
   return cluster.finish(cluster.spawn(name, seed).then(() => cluster.world.now - beforeMs))
 }
 
-it.each([
-  [12, 0],
-  [40, 0],
-  [40, 0.3],
-])('a member that joins %i others, with packet loss of %d, exchanges calls with all at once', async (count, loss) => {
-  const cluster = new Cluster()
-  const old = await group(cluster, count)
-  const { address } = cluster.hosts.named('new')
-  for (const { node } of old) cluster.network.link(address, node.address, { loss })
-  const { joiner, results } = await cluster.finish(
-    spawn(cluster, 'new', old.at(-1)).then(async (joiner) => ({
-      joiner,
-      results: await Promise.all([
-        Promise.all(old.map(({ node }) => node.request('new', 'name'))),
-        Promise.all(old.map(({ node }) => joiner.node.request(node.name, 'name'))),
-        Promise.all(old.map(({ node }) => node.broadcast(node.name))),
-      ]),
-    })),
-  )
-  await cluster.wait(3000)
-  expect(results.slice(0, 2)).toEqual([old.map(() => 'new'), namesOf(old)])
-  expect(joiner.heard.toSorted()).toEqual(namesOf(old).sort())
-})
+it.each([[12, 0], ...nightlyOnly([40, 0]), [40, 0.3]])(
+  'a member that joins %i others, with packet loss of %d, exchanges calls with all at once',
+  async (count, loss) => {
+    const cluster = new Cluster()
+    const old = await group(cluster, count)
+    const { address } = cluster.hosts.named('new')
+    for (const { node } of old) cluster.network.link(address, node.address, { loss })
+    const { joiner, results } = await cluster.finish(
+      spawn(cluster, 'new', old.at(-1)).then(async (joiner) => ({
+        joiner,
+        results: await Promise.all([
+          Promise.all(old.map(({ node }) => node.request('new', 'name'))),
+          Promise.all(old.map(({ node }) => joiner.node.request(node.name, 'name'))),
+          Promise.all(old.map(({ node }) => node.broadcast(node.name))),
+        ]),
+      })),
+    )
+    await cluster.wait(3000)
+    expect(results.slice(0, 2)).toEqual([old.map(() => 'new'), namesOf(old)])
+    expect(joiner.heard.toSorted()).toEqual(namesOf(old).sort())
+  },
+)
 
 it.each([4, 40])('members that join %i others together know each other, without waiting for gossip', async (count) => {
   const cluster = new Cluster()

@@ -3,6 +3,7 @@
 import { type NodeOptions, register } from '@hearsay/node'
 import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import { varied } from '@hearsay/test-kit/simulation/seeds.ts'
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { describe, expect, it } from 'vitest'
 
 const options: NodeOptions = { replication: 'gossip', tuning: { pushPull: { intervalMs: 0 } } }
@@ -82,9 +83,11 @@ function broadcasts(sizeBytes: number) {
 
 describe.each([
   ['five replicas after a deploy', () => afterDeploy(5)],
-  ['nine replicas after a deploy', () => afterDeploy(9)],
   ['three replicas beside a crash loop', () => besideCrashLoop(3)],
-  ['seven replicas beside a crash loop', () => besideCrashLoop(7)],
+  ...nightlyOnly(
+    ['nine replicas after a deploy', () => afterDeploy(9)],
+    ['seven replicas beside a crash loop', () => besideCrashLoop(7)],
+  ),
   ['eight replicas while a ninth is found dead', () => duringCrash(8)],
 ])('among %s', (_, prepare) => {
   it.each(Object.entries(kinds))('every %s reaches every member within three rounds', async (_, kind) => {

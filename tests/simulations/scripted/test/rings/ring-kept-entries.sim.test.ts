@@ -3,6 +3,7 @@
 import type { NodeOptions } from '@hearsay/node'
 import { defineRing, type JoinOptions, type Ring, ringDesc } from '@hearsay/ring'
 import { hostAddress } from '@hearsay/test-kit/simulation/hosts.ts'
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { describe, expect, it } from 'vitest'
 import { Scene } from '../go/dskit-scene.ts'
 
@@ -36,7 +37,7 @@ function setUp(common: NodeOptions = { profile: 'lan' }) {
   return { scene, member: (at: number) => running.get(at)!, open, start, crash, expectEverywhere }
 }
 
-describe.each<NodeOptions>([{ profile: 'lan' }, { profile: 'mimir', allowForeignCodecs: true }])(
+describe.each<NodeOptions>([{ profile: 'lan' }, ...nightlyOnly({ profile: 'mimir', allowForeignCodecs: true })])(
   'with %o',
   (common) => {
     it.each([

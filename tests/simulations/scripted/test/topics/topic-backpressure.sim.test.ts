@@ -3,6 +3,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { PassThrough } from 'node:stream'
 import { type Cluster, type Member, trio, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { describe, expect, it } from 'vitest'
 
 const KIB = 1024
@@ -21,13 +22,15 @@ describe('loops that await publish lose nothing to a listener on member a', () =
   // Each letter is one loop on that member.
   it.each([
     { loops: 'aaaa', kibibytes: 4096, count: 10, listenerMs: 1000 },
-    { loops: 'a'.repeat(12), kibibytes: 4096, count: 4, listenerMs: 1000 },
     { loops: 'aa', kibibytes: 20_480, count: 5, listenerMs: 1000 },
     { loops: 'a'.repeat(400), kibibytes: 60, count: 5, listenerMs: 20 },
-    { loops: 'a'.repeat(8), kibibytes: 1024, count: 30, listenerMs: 3000 },
-    { loops: 'aabb', kibibytes: 4096, count: 15, listenerMs: 1000 },
     { loops: 'abbbbcccc', kibibytes: 4096, count: 4, listenerMs: 1000 },
-    { loops: 'bbbbbbcccccc', kibibytes: 4096, count: 3, listenerMs: 1000 },
+    ...nightlyOnly(
+      { loops: 'a'.repeat(12), kibibytes: 4096, count: 4, listenerMs: 1000 },
+      { loops: 'a'.repeat(8), kibibytes: 1024, count: 30, listenerMs: 3000 },
+      { loops: 'aabb', kibibytes: 4096, count: 15, listenerMs: 1000 },
+      { loops: 'bbbbbbcccccc', kibibytes: 4096, count: 3, listenerMs: 1000 },
+    ),
   ])('case %#: $loops.length loops of $kibibytes KiB', async ({ loops, kibibytes, count, listenerMs }) => {
     const { cluster, ...members } = await trio()
     let received = 0
@@ -47,19 +50,19 @@ describe('loops that await publish lose nothing to a listener on member a', () =
     expect([received, gaps(a)]).toEqual([32, 0])
   })
 
-  it.each([
-    { topicCount: 8, loops: 2, mebibytes: 3 },
-    { topicCount: 4, loops: 4, mebibytes: 4 },
-  ])('when $topicCount topics share the memory for queues', async ({ topicCount, loops, mebibytes }) => {
-    const { cluster, a } = await trio()
-    let received = 0
-    const topics = upTo(topicCount).map((id) => `x${id}`)
-    for (const topic of topics)
-      await cluster.finish(a.node.topic(topic).subscribe(() => sleep(cluster, 1000).then(() => received++)))
-    for (const topic of topics) for (const _ of upTo(loops)) void loop(a, topic, 10, mebibytes * MIB)
-    await cluster.wait(loops * 10_000 + 5000)
-    expect([received, gaps(a)]).toEqual([topicCount * loops * 10, 0])
-  })
+  it.each([{ topicCount: 8, loops: 2, mebibytes: 3 }, ...nightlyOnly({ topicCount: 4, loops: 4, mebibytes: 4 })])(
+    'when $topicCount topics share the memory for queues',
+    async ({ topicCount, loops, mebibytes }) => {
+      const { cluster, a } = await trio()
+      let received = 0
+      const topics = upTo(topicCount).map((id) => `x${id}`)
+      for (const topic of topics)
+        await cluster.finish(a.node.topic(topic).subscribe(() => sleep(cluster, 1000).then(() => received++)))
+      for (const topic of topics) for (const _ of upTo(loops)) void loop(a, topic, 10, mebibytes * MIB)
+      await cluster.wait(loops * 10_000 + 5000)
+      expect([received, gaps(a)]).toEqual([topicCount * loops * 10, 0])
+    },
+  )
 
   it('when the raised queues of 24 busy topics are beside that of a healthy one', async () => {
     const { cluster, a, b } = await trio()
