@@ -6,8 +6,9 @@
  * performed or confirmed. Final snapshots are also checked against all confirmed operations. A write that was
  * superseded by a newer entry or a later removal does not count as lost.
  */
+
+import { isOwnKey } from './keys.ts'
 import type { Intent, Operation } from './operation.ts'
-import { isOwnKey } from './own-key.ts'
 import type { EntryView, Holds, KeyView, View } from './view.ts'
 
 /** Retention periods of the stores. */

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { links, onLinks } from '@hearsay/test-kit/namespaces/faults.ts'
 import { memberPort, Network } from '@hearsay/test-kit/namespaces/network.ts'
+import { isOwnKey } from './keys.ts'
 import { KvMember, type StoreTiming } from './kv-member.ts'
-import { isOwnKey } from './own-key.ts'
 import type { Holds, View } from './view.ts'
 
 /** Names of the members, by port. */

@@ -9,7 +9,7 @@ import { encodeFullState, encodePair } from '@hearsay/kv/internal'
 import type { Logger } from '@hearsay/membership'
 import { createNode, type HearsayNode } from '@hearsay/node'
 import { InstanceDesc, InstanceState, type RingDesc, ringDesc } from '@hearsay/ring'
-import { isOwnKey } from './own-key.ts'
+import { isOwnKey, ownKey, rings } from './keys.ts'
 
 // The workload deletes rings that still have instances, as dskit can, to test the replication of deletions.
 Object.assign(ringDesc, { whyInUse: undefined })
@@ -187,8 +187,11 @@ async function proof(operation: number): Promise<{ confirmed: boolean; proven: r
 
 /** Returns the full state as it would be sent to a peer. */
 function fullState(): Uint8Array {
+  // The lists omit a key whose entries have all been removed, although the store still has their tombstones.
+  const lasting = [...rings, ownKey].filter((key) => node.kv.entry(key) !== undefined)
+  const keys = new Set([...lasting, ...node.kv.keys(), ...node.kv.tombstones().map(({ key }) => key)])
   return encodeFullState(
-    [...node.kv.entries(), ...node.kv.tombstones()].map(({ key }) => {
+    [...keys].map((key) => {
       const { type, state, codecId, deleted, deletedAt } = node.kv.entry(key)!
       return encodePair({ key, value: type.encode(state), codecId, deleted, updateTimeMs: deletedAt ?? asUnixMs(0) })
     }),

@@ -6,10 +6,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Chance } from '@hearsay/test-kit/chance.ts'
 import type { Judge } from './judge.ts'
+import { isOwnKey, ownKey, rings } from './keys.ts'
 import { holds, isOurs, type KvCluster, kvNames } from './kv-cluster.ts'
 import type { KvMember, ProofWanted } from './kv-member.ts'
 import type { Operation, OperationKind } from './operation.ts'
-import { isOwnKey } from './own-key.ts'
 
 /** Rates and confirmation settings of the workload. */
 export interface WorkloadOptions {
@@ -32,8 +32,6 @@ interface Place {
   freeAtMs: number
 }
 
-const rings = ['ring/1', 'ring/2', 'ring/3', 'ring/4']
-const ownKey = 'own/map'
 const placesPerRing = 10
 const placesPerOwnKey = 4
 /** Number of entries in the hearsay-only value that all hearsay members write, possibly concurrently. */
