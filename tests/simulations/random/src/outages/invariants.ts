@@ -135,17 +135,14 @@ const invariants = {
     if (count < slowValueCount) yield [0, `only ${count} of ${slowValueCount} values reached the successor`]
   },
 
-  *'last-write-survives'({ case: { complication, ending }, replicas }) {
+  *'last-write-survives'({ case: { complication, ending, outage }, replicas }) {
     if (!complication || ending !== 'leave') return
     if (replicas.some((each) => each.state === 'running' && each.countValues(1) > 0)) return
     const writers = replicas.filter(({ state, subscribesLate }) => state === 'left' && !subscribesLate)
-    if (
-      writers.length > 0 &&
-      !writers.some(
-        ({ warnings }) => warnings.has('WRITES_UNCONFIRMED') || warnings.has('HEARSAY_STORE_NOT_TRANSFERRED'),
-      )
-    )
-      yield [0, 'a write before a leave was lost without a warning']
+    // Peers whose ports refuse look as if they had exited, as in a full stop, where a leave must not reject.
+    const codes = ['WRITES_UNCONFIRMED', ...(outage?.mode === 'refuse' ? ['HEARSAY_STORE_NOT_TRANSFERRED'] : [])]
+    if (writers.length > 0 && !writers.some(({ warnings }) => codes.some((code) => warnings.has(code))))
+      yield [0, `a write before a leave was lost without ${codes.join(' or ')}`]
   },
 
   *converges({ replicas, goMembers, successor }) {

@@ -86,12 +86,12 @@ export const outageMutants: readonly Mutant<OutageViolation['checker']>[] = [
   },
   {
     name: 'lost store not reported',
-    wrong: 'a member that is cut off leaves with its last write, and without a warning',
+    wrong: 'a member that is cut off leaves with its last write, and its leave resolves',
     at: 'report-store',
     change: condition(false),
     invariants: ['last-write-survives'],
     scenario: 'two-faults',
-    seed: 1011,
+    seed: 414,
   },
   {
     name: 'confirmations not shared',
@@ -100,6 +100,6 @@ export const outageMutants: readonly Mutant<OutageViolation['checker']>[] = [
     change: drop,
     invariants: ['crash-detected'],
     scenario: 'half-vanish',
-    seed: 6,
+    seed: 21,
   },
 ]
