@@ -31,6 +31,8 @@ const oracles = { name: 'oracles in Go', run: 'npm run interop -- .sim. --maxWor
 const interop = { name: 'interop', run: `npm run interop -- --exclude '**/*.sim.*'`, shown: 40 }
 const networkFaults = { name: 'network faults', run: 'npm run interop -- --root chaos', shown: 40 }
 const processes = { name: 'real processes', run: 'npx vitest run --root tests/programs/deployment' }
+const largeStore = { name: 'a replicated store under load', run: `${processes.run} replicated-store` }
+const otherProcesses = { ...processes, run: `${processes.run} --exclude '**/replicated-store.*'` }
 const databases = { name: 'real databases', run: 'npm run databases', shown: 40 }
 const socketIo = { name: 'Socket.IO beside the Redis adapters', run: 'npx vitest run --root tests/programs/socket-io' }
 const browser = { name: 'browser', run: 'node tests/programs/browser/main.mjs' }
@@ -74,8 +76,8 @@ const gate = [
 
 /** Everything else, with fixed seeds. */
 const nightly = [
-  // Starved of CPU time, a cluster of etcd elects no leader.
-  ...inLane('exclusive', [unit, peers, databases].map(inFull)),
+  // Starved of CPU time, a cluster of etcd elects no leader. The store's five servers would starve any other suite.
+  ...inLane('exclusive', [unit, peers, databases, largeStore].map(inFull)),
   ...inLane('cpu', [
     { name: 'ways to install', run: 'node tests/install/installs.mjs', shown: 70 },
     inFull(scenarios),
@@ -98,7 +100,7 @@ const nightly = [
   ]),
   ...inLane('realtime', [
     { name: 'restarts beside dskit', run: 'npm run interop -- --root restarts', shown: 70 },
-    ...[networkFaults, processes, interop, releasedPrograms, realtime, socketIo, browser].map(inFull),
+    ...[networkFaults, otherProcesses, interop, releasedPrograms, realtime, socketIo, browser].map(inFull),
     inFull({ name: 'rooms in a browser', run: 'npx vitest run --root tests/programs/browser/rooms' }),
     bench('gossip settings beside dskit', '--gossip --quick'),
     bench('streams beside TLS', '--streams --quick'),
