@@ -31,8 +31,10 @@ const oracles = { name: 'oracles in Go', run: 'npm run interop -- .sim. --maxWor
 const interop = { name: 'interop', run: `npm run interop -- --exclude '**/*.sim.*'`, shown: 40 }
 const networkFaults = { name: 'network faults', run: 'npm run interop -- --root chaos', shown: 40 }
 const processes = { name: 'real processes', run: 'npx vitest run --root tests/programs/deployment' }
-const largeStore = { name: 'a replicated store under load', run: `${processes.run} replicated-store` }
-const otherProcesses = { ...processes, run: `${processes.run} --exclude '**/replicated-store.*'` }
+/** The first uses both cores for minutes, which starves other suites. The second asserts a latency. */
+const LOAD_TESTS = ['replicated-store.test.ts', 'forwarding.nightly.test.ts']
+const loadTests = { name: 'real processes under load', run: [processes.run, ...LOAD_TESTS].join(' ') }
+const otherProcesses = { ...processes, run: `${processes.run} --exclude '**/{${LOAD_TESTS.join()}}'` }
 const databases = { name: 'real databases', run: 'npm run databases', shown: 40 }
 const socketIo = { name: 'Socket.IO beside the Redis adapters', run: 'npx vitest run --root tests/programs/socket-io' }
 const browser = { name: 'browser', run: 'node tests/programs/browser/main.mjs' }
@@ -76,8 +78,8 @@ const gate = [
 
 /** Everything else, with fixed seeds. */
 const nightly = [
-  // Starved of CPU time, a cluster of etcd elects no leader. The store's five servers would starve any other suite.
-  ...inLane('exclusive', [unit, peers, databases, largeStore].map(inFull)),
+  // Starved of CPU time, a cluster of etcd elects no leader.
+  ...inLane('exclusive', [unit, peers, databases, loadTests].map(inFull)),
   ...inLane('cpu', [
     { name: 'ways to install', run: 'node tests/install/installs.mjs', shown: 70 },
     inFull(scenarios),
