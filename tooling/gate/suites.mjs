@@ -68,9 +68,10 @@ const gate = [
     processes,
     { name: 'running the packages', run: 'node tests/install/main.mjs run', shown: 40 },
     databases,
-    withOnlyNode(realtime),
-    withOnlyNode({ name: 'the manual and the examples', run: 'npm run test:manual' }),
-    browser,
+    // One worker each: with three, the databases' tests are starved, and lose their leases.
+    withOnlyNode({ ...realtime, run: `${realtime.run} -- --maxWorkers=1` }),
+    withOnlyNode({ name: 'the manual and the examples', run: 'npm run test:manual -- --maxWorkers=1' }),
+    { ...browser, run: `${browser.run} --maxWorkers=1` },
     releasedPrograms,
     socketIo,
   ]),
