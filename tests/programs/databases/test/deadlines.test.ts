@@ -86,9 +86,12 @@ async function killAll(hosts: readonly Host[], start: Start): Promise<void> {
   await start()
 }
 
-it.each<readonly [string, typeof deploy]>([
+it.each<[string, typeof deploy]>([
   ['a kill -9 of one host', (hosts: readonly Host[]) => stop(hosts[0]!, 'SIGKILL')],
-  ...nightlyOnly(['a deploy that replaces every host', deploy], ['a kill -9 of every host', killAll]),
+  ...nightlyOnly<[string, typeof deploy]>(
+    ['a deploy that replaces every host', deploy],
+    ['a kill -9 of every host', killAll],
+  ),
 ])('each of 100 deadlines fires once, and not early, after %s', async (_, fault) => {
   const database = await createDatabase(blockWith('CREATE TABLE auctions') + LOG_CLOSINGS)
   const url = `postgres://${USER}@${HOST}:${database.port}/${database.name}`
