@@ -28,7 +28,7 @@ async function startMs(cluster: Cluster, name: string, seed?: Member): Promise<n
   return cluster.finish(cluster.spawn(name, seed).then(() => cluster.world.now - beforeMs))
 }
 
-it.each([[12, 0], ...nightlyOnly([40, 0]), [40, 0.3]])(
+it.each<[number, number]>([[12, 0], ...nightlyOnly<[number, number]>([40, 0]), [40, 0.3]])(
   'a member that joins %i others, with packet loss of %d, exchanges calls with all at once',
   async (count, loss) => {
     const cluster = new Cluster()

@@ -81,10 +81,10 @@ function broadcasts(sizeBytes: number) {
   }
 }
 
-describe.each([
+describe.each<[string, () => Promise<Scene>]>([
   ['five replicas after a deploy', () => afterDeploy(5)],
   ['three replicas beside a crash loop', () => besideCrashLoop(3)],
-  ...nightlyOnly(
+  ...nightlyOnly<[string, () => Promise<Scene>]>(
     ['nine replicas after a deploy', () => afterDeploy(9)],
     ['seven replicas beside a crash loop', () => besideCrashLoop(7)],
   ),
