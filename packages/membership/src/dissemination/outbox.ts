@@ -128,13 +128,22 @@ export class Outbox {
     return this.#freeBytes(true) - PART_BYTES
   }
 
-  /** Sends exactly these messages, in several packets if they do not fit one. */
+  /** Sends exactly these messages, in order and in as few packets as possible. */
   send(to: string, messages: readonly PacketMessage[], lane: 'probe' | 'gossip'): void {
-    const parts = messages.map((message) => new Part(message))
     const checksum = this.#supportsChecksum(this.#table.findEndpoint(to))
-    const sizeBytes = parts.reduce((sum, part) => sum + part.sizeBytes + PART_BYTES, 0)
-    if (parts.length === 1 || sizeBytes <= this.#freeBytes(checksum)) this.#packet(to, checksum, parts, lane)
-    else for (const part of parts) this.#packet(to, checksum, [part], lane)
+    let parts: Part[] = []
+    let sizeBytes = 0
+    for (const message of messages) {
+      const part = new Part(message)
+      if (parts.length > 0 && sizeBytes + part.sizeBytes + PART_BYTES > this.#freeBytes(checksum)) {
+        this.#packet(to, checksum, parts, lane)
+        parts = []
+        sizeBytes = 0
+      }
+      parts.push(part)
+      sizeBytes += part.sizeBytes + PART_BYTES
+    }
+    this.#packet(to, checksum, parts, lane)
   }
 
   /** Sends a probe message with the broadcasts that fit. A `companion` is always sent, if necessary by itself. */
