@@ -72,16 +72,6 @@ describe('a member that left and is announced from a new address', () => {
     expect(bench.status('n2')).toBe('left')
   })
 
-  it.each([
-    ['stays left when its successor', 3, 'left'],
-    ['is revived when another member', 99, 'alive'],
-  ])('%s announces the old address during the check', (_what, sender, status) => {
-    const bench = left()
-    bench.hear(peer, moving(20))
-    bench.hear(endpoint(sender), aliveOf(2, 10))
-    expect(bench.status('n2')).toBe(status)
-  })
-
   it('is gossiped while the old address is checked, and no longer once that address responds', () => {
     const claim = expect.objectContaining({ type: 'alive', node: 'n2', address: ip(3), incarnation: 1 })
     const bench = left()
@@ -221,6 +211,55 @@ describe('a member that left and is announced from a new address', () => {
     const [{ seqNo }] = pinged(bench.hear(peer, aliveOf(2, 1, { port: 0 }))) as [Ping]
     const effects = bench.hear(endpoint(2), { type: 'ack', seqNo, payload: null })
     expect(events(effects)).toMatchObject([{ type: 'conflict', claimedBy: '10.0.0.2:8000' }])
+  })
+})
+
+describe('the packet in which a successor announces its predecessor as alive and then as left', () => {
+  const takeover = (incarnation: number) =>
+    [aliveOf(2, incarnation, { meta: null }), { type: 'dead', incarnation, node: 'n2', from: 'n2' }] as const
+
+  it.each([
+    ['alive', ['leave n2']],
+    ['suspect', ['leave n2']],
+    ['dead', ['join n2', 'leave n2']],
+    ['left', []],
+  ] as const)(
+    'gives a member that is listed as %s the events %j, with its metadata, however often it comes',
+    (status, expected) => {
+      const meta = Uint8Array.of(1, 2, 3)
+      const bench = new Bench({ tuning, policy: { verifiedDeaths: false } })
+      bench.hear(peer, aliveOf(2, 9, { meta }))
+      if (status === 'suspect') bench.hear(peer, { type: 'suspect', incarnation: 9, node: 'n2', from: 'x' })
+      else if (status !== 'alive') bench.hear(peer, { ...farewell, type: 'dead', from: status === 'left' ? 'n2' : 'x' })
+      expect(bench.status('n2')).toBe(status)
+      // Repetitions arrive before the claim, and during the check of the old address.
+      const packets = [takeover(10), takeover(11), [moving(20)], takeover(12)]
+      const effects = packets.flatMap((messages) => bench.hear(endpoint(3), ...messages))
+      expect(types(effects)).toEqual(expected)
+      for (const { member } of events(effects)) expect(member.meta).toEqual(meta)
+      bench.take()
+      bench.runTo(500)
+      expect(events(bench.take())).toMatchObject([{ type: 'join', member: { address: endpoint(3) } }])
+    },
+  )
+
+  it('does not add a member that is unknown', () => {
+    const effects = new Bench({ tuning }).hear(endpoint(3), ...takeover(10), moving(20))
+    expect(events(effects)).toMatchObject([{ type: 'join', member: { address: endpoint(3) } }])
+  })
+
+  it.each([
+    ['an older leave', { incarnation: 9 }],
+    ['the leave of another member', { node: 'n4', from: 'n4' }],
+    ['an accusation', { from: 'x' }],
+  ])('differs from a packet with an alive message and %s', (_, fields) => {
+    const [alive, leave] = takeover(10)
+    expect(types(left().hear(peer, alive, { ...leave, ...fields }))[0]).toBe('join n2')
+  })
+
+  it('is applied message by message when provenTakeover is off, as in memberlist', () => {
+    const bench = left({ policy: { provenTakeover: false } })
+    expect(types(bench.hear(endpoint(3), ...takeover(10)))).toEqual(['join n2', 'leave n2'])
   })
 })
 

@@ -45,8 +45,10 @@ describe.each<[string, number, (bench: Bench, id: number) => readonly Effect[]]>
   [
     'address changes',
     MAX_ADDRESS_CHANGES,
-    (bench, host) =>
-      bench.hear(other, aliveOf(host, 1), accusation('dead', host, 1, `n${host}`), aliveOf(host, 2, { port: 1 })),
+    (bench, host) => {
+      bench.known(host, 'left', 1)
+      return bench.hear(other, aliveOf(host, 2, { port: 1 }))
+    },
   ],
 ])('the capacity for %s', (_, limit, begin) => {
   it('is free again after acks and timeouts', () => {

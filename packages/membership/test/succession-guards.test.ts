@@ -63,7 +63,7 @@ describe('a successor', () => {
     ['refuted', [aliveOf(2, 6, { address: ip(1) })]],
   ])('does not answer for a name that has %s since the join', (_, messages) => {
     const bench = joined([old({ state: StateNumber.suspect })])
-    bench.hear(other, ...messages)
+    for (const message of messages) bench.hear(other, message)
     expect(pingOld(bench)).toEqual([])
   })
 

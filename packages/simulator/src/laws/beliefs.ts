@@ -162,6 +162,8 @@ export class Beliefs implements Observer {
     const view = this.#open(node)
     this.view = view
     let claims = view.stopped ? noClaims : claimsOf(input, view.self)
+    if (input.kind === 'packet' && claims.length > 1)
+      claims = claims.filter((claim, index, all) => !view.reference.isNeedlessRevival(claim, all[index + 1]))
     if (input.kind === 'stream-reply' || input.kind === 'stream-failed') {
       const suspects = view.inquiries.get(input.exchange)
       view.inquiries.delete(input.exchange)

@@ -82,6 +82,13 @@ export class Reference {
     return this.records.get(name)?.evidence ?? 0
   }
 
+  /** Whether an alive message is ignored, because it only precedes a leave that the record accepts without it. */
+  isNeedlessRevival({ type, node, incarnation }: Claim, next: Claim | undefined): boolean {
+    if (type !== 'alive' || node === this.#self || !this.#options.policy.provenTakeover) return false
+    const isLeaveNext = next?.type === 'dead' && next.node === node && next.from === node
+    return isLeaveNext && next.incarnation === incarnation && this.records.get(node)?.status !== 'dead'
+  }
+
   hear(claim: Claim, now: number): void {
     if (claim.node === this.#self) return
     if (claim.type === 'alive') return this.#alive(claim, now)

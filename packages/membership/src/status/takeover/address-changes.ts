@@ -84,11 +84,6 @@ export class AddressChanges {
     return change
   }
 
-  /** Whether a change of the name to `endpoint` is pending. */
-  isMovingTo(name: string, endpoint: string | undefined): boolean {
-    return endpoint !== undefined && this.#byName.get(name)?.endpoint === endpoint
-  }
-
   get isPending(): boolean {
     return this.#byName.size > 0
   }

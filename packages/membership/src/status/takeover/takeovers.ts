@@ -3,6 +3,7 @@
  *
  * 1. Peers refuse the claim while the name is held, and tell the claimant where it is listed (`claimed`).
  * 2. The claimant pings that address, and sends a leave message on its behalf if it is silent (`previous-address.ts`).
+ *    An alive message may precede it, which only a dead record needs (`revival.ts`).
  * 3. That frees the name. At the next claim, peers ping the old address too (`address-changes.ts`), and move the name.
  *
  * `successions.ts` handles the converse, in which a new name takes over an address.
@@ -110,19 +111,6 @@ export class Takeovers {
     const boundPort = portOf(this.#context, port)
     if (table.isAt(table.selfIndex, address, boundPort) || isAllowed?.(address) === false) return
     this.previousAddress.onReported({ address, port: boundPort, incarnation }, true, now)
-  }
-
-  /**
-   * A claimant repeats its takeover as an alive message for the old address, then a leave. This applies both at the
-   * first and returns true, because the events of a revival and another leave would close the claimant's connections.
-   */
-  applyIfRepeated(peer: PeerIndex, { node, incarnation }: CompleteAlive, from?: string): boolean {
-    const { table, queue } = this.#context
-    if (table.status(peer) !== 'left' || !this.addressChanges.isMovingTo(node, from)) return false
-    queue.control(peer, new Part({ type: 'dead', incarnation, node, from: node }))
-    table.setIncarnation(peer, incarnation)
-    table.setEvidence(peer, incarnation)
-    return true
   }
 
   /** Returns true if an ack belongs to a takeover. An ack from a member's old address cancels the move of its name. */

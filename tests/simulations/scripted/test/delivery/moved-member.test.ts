@@ -25,6 +25,34 @@ it.each([300, 800, 3000, 8000])(
   },
 )
 
+// With a delay of 40 ms, the leave is repeated before the new address has reached every peer.
+it.each([0, 800, 1500, 3000, 8000])(
+  'no peer sees a crashed member recover, lose its tags or leave twice when it moves after %i ms',
+  async (ms) => {
+    const cluster = new Cluster(1, 40)
+    const options = { profile: 'local', tags: { role: 'api' } } as const
+    const peers = [await cluster.start('peer-0', undefined, options)]
+    for (const index of upTo(7)) peers.push(await cluster.start(`peer-${index + 1}`, peers[0], options))
+    const { address } = (await cluster.start('c', peers[0], options)).node
+    await cluster.wait(5000)
+    const histories = peers.map(({ node }) => {
+      const history: string[] = []
+      node.on('member', ({ type, member }) => {
+        if (member.name !== 'c') return
+        history.push(`${type}${member.address === address ? '' : '-moved'}${member.tags.role ? '' : '-without-tags'}`)
+      })
+      return history
+    })
+    cluster.crash('c')
+    cluster.hosts.move('c')
+    await cluster.wait(ms)
+    await cluster.start('c', peers[0], options)
+    await cluster.wait(5000)
+    for (const history of histories)
+      expect(history.join(' ')).toMatch(/^(leave|suspect leave|suspect fail|suspect fail join leave) join-moved$/)
+  },
+)
+
 it.each([0, 50, 150])('two members that move %i ms apart list each other after announce()', async (ms) => {
   const { cluster, a } = await trio()
   for (const name of ['b', 'c']) {
