@@ -47,8 +47,8 @@ const verbs: Readonly<Record<Happening['type'], readonly [one: string, many: str
 /**
  * Marks as a replacement each leave that a new process at another address sent for its crashed predecessor. Such a
  * leave has a new incarnation, just below that of the new process, whereas a member's own leave keeps the one that it
- * had. If the predecessor is suspect or dead, the new process first announces it as alive, which is omitted. A new
- * process at the same address sends no leave, and only ends the suspicion.
+ * had. A dead predecessor first joins again, which is omitted. A new process at the same address sends no leave, and
+ * only ends the suspicion.
  */
 function withReplacements(events: readonly TimelineJson[]): readonly Happening[] {
   const shown = new Map<string, Happening>()
@@ -85,16 +85,12 @@ const isRestart = (suspicion: TimelineJson | undefined, { type, member, startedA
 const isSameAddress = ({ member: one }: TimelineJson, { member: other }: TimelineJson): boolean =>
   one.addr === other.addr && one.port === other.port
 
-/**
- * Whether `event` came from the alive message of a takeover. If the member was not accused here, it clears its
- * metadata.
- */
-function isRevival(accusation: TimelineJson | undefined, event: TimelineJson, leave: TimelineJson): boolean {
-  if (Date.parse(leave.at) - Date.parse(event.at) >= REVIVAL_WINDOW_MS) return false
-  if (event.type === 'update') return true
-  const wasAccused = accusation?.type === 'suspect' || accusation?.type === 'fail'
-  return wasAccused && isSameAddress(accusation, leave) && (event.type === 'alive' || event.type === 'join')
-}
+/** Whether `event` is the join of a dead member that a takeover causes, so that its leave is accepted. */
+const isRevival = (accusation: TimelineJson | undefined, event: TimelineJson, leave: TimelineJson): boolean =>
+  event.type === 'join' &&
+  accusation?.type === 'fail' &&
+  isSameAddress(accusation, leave) &&
+  Date.parse(leave.at) - Date.parse(event.at) < REVIVAL_WINDOW_MS
 
 /** Converts events to timeline entries, newest first. */
 export function timeline(events: readonly TimelineJson[]): readonly Entry[] {

@@ -228,13 +228,8 @@ describe('the timeline', () => {
     ['a takeover', life([1, 'leave', 1, 87], [2, 'join', 2, 90]), [replaced, 'joined']],
     [
       'a takeover of a suspect',
-      life([1, 'suspect', 1, 5], [2, 'alive', 1, 87], [2, 'leave', 1, 87], [3, 'join', 2, 90]),
+      life([1, 'suspect', 1, 5], [2, 'leave', 1, 87], [3, 'join', 2, 90]),
       ['is suspected', replaced, 'joined'],
-    ],
-    [
-      'a takeover of a member that only others suspect',
-      life([2, 'update', 1, 87], [2, 'leave', 1, 87], [3, 'join', 2, 90]),
-      [replaced, 'joined'],
     ],
     [
       'a takeover of a dead member',
