@@ -12,10 +12,12 @@ import {
   type BenchOptions,
   endpoint,
   events,
+  HEARSAY,
   ip,
   packets,
   probing,
   quiet,
+  range,
   reasons,
   types,
 } from './harness.ts'
@@ -243,6 +245,17 @@ describe('the packet in which a successor announces its predecessor as alive and
     },
   )
 
+  it('has each newer leave gossiped once, although the claim has displaced the first', () => {
+    const bench = left()
+    bench.hear(endpoint(3), moving(20))
+    bench.piggyback()
+    bench.hear(endpoint(3), ...takeover(10))
+    expect(bench.piggyback()).toContainEqual(takeover(10)[1])
+    for (const _ of range(10)) bench.piggyback()
+    bench.hear(peer, takeover(10)[1])
+    expect(bench.piggyback()).toEqual([])
+  })
+
   it('does not add a member that is unknown', () => {
     const effects = new Bench({ tuning }).hear(endpoint(3), ...takeover(10), moving(20))
     expect(events(effects)).toMatchObject([{ type: 'join', member: { address: endpoint(3) } }])
@@ -356,6 +369,16 @@ describe('a live member whose name or address is announced by another member', (
     expect(conflicts()).toBe(1)
     live(bench, 10 * probing.probe.intervalMs)
     expect(conflicts()).toBe(0)
+  })
+
+  it('has its address reported to a hearsay claimant once per probe timeout, since a report may be lost', () => {
+    const bench = six()
+    const reports = [0, probing.probe.timeoutMs - 1, probing.probe.timeoutMs].map((atMs) => {
+      bench.now = atMs
+      return sent(contest(bench, HEARSAY)).filter(({ to }) => to === endpoint(77))
+    })
+    const report = { messages: [{ type: 'alive', node: 'n2', address: ip(2) }] }
+    expect(reports).toMatchObject([[report], [], [report]])
   })
 
   it('causes one ping per probe timeout to the addresses of older claims', () => {

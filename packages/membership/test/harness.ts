@@ -173,9 +173,7 @@ export class Bench {
     this.take()
   }
 
-  /**
-   * Drains the gossip queue by pinging the machine until its acks carry no more broadcasts, and returns those messages.
-   */
+  /** Pings the machine once, and returns the broadcasts that its ack carries. */
   piggyback(): PacketMessage[] {
     const [packet] = packets(this.hear(endpoint(99), pingFor(this.machine.self.name)))
     return packet!.parts.slice(1).map((part) => part.message)

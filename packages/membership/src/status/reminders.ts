@@ -17,12 +17,14 @@ const REMINDER_SHARE = 1 / 3
  */
 export class Reminders {
   readonly #context: Context
+  readonly #intervalMs: number
   // Invariant: there are at most `MAX_TOMBSTONES`, whose expiry times ascend.
   /** For each name, the time until which further messages are suppressed. */
   readonly #reminded = new OrderedMap<string, { readonly untilMs: number }>()
 
-  constructor(context: Context) {
+  constructor(context: Context, intervalMs: number = context.tuning.gossip.toTheDeadMs * REMINDER_SHARE) {
     this.#context = context
+    this.#intervalMs = intervalMs
   }
 
   /**
@@ -30,10 +32,10 @@ export class Reminders {
    * dead message.
    */
   send(claim: Suspect | Dead | Alive, endpoint: string, now: number): void {
-    const { policy, tuning, out } = this.#context
+    const { policy, out } = this.#context
     const { node } = claim
     if (!policy.echoAccusations || (this.#reminded.get(node)?.untilMs ?? now) > now) return
-    remember(this.#reminded, node, { untilMs: now + tuning.gossip.toTheDeadMs * REMINDER_SHARE }, now)
+    remember(this.#reminded, node, { untilMs: now + this.#intervalMs }, now)
     out.send(endpoint, [claim], 'gossip')
   }
 }

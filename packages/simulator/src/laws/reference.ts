@@ -95,6 +95,9 @@ export class Reference {
     const record = this.records.get(claim.node)
     if (!record || (this.#options.policy.incarnationCeiling && claim.incarnation >= ACCUSATIONS_FROM)) return
     if (claim.incarnation < record.incarnation) return
+    const isLeftAgain = record.status === 'left' && claim.type === 'dead' && claim.from === claim.node
+    if (isLeftAgain && this.#options.policy.provenTakeover && claim.incarnation > record.evidence)
+      record.incarnation = record.evidence = claim.incarnation
     if (this.#options.policy.evidenceMemory) record.evidence = Math.max(record.evidence, claim.incarnation)
     if (record.status === 'dead' || record.status === 'left') return
     if (claim.type === 'suspect' && record.episode) this.#confirm(record.episode, claim.from)

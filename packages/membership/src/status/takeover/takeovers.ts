@@ -55,7 +55,8 @@ export class Takeovers {
     this.#localMember = localMember
     this.#members = members
     this.#toHolders = new Reminders(context)
-    this.#toClaimants = new Reminders(context)
+    // A claimant has nothing to refute, and its takeover waits for this message if an earlier one was lost.
+    this.#toClaimants = new Reminders(context, context.tuning.probe.timeoutMs)
   }
 
   /** Handles an alive message that announces the name of `peer` from another address. */

@@ -2,6 +2,7 @@
 // time. The peers list the old address as alive, suspect or dead, depending on the delay.
 import { defineKey } from '@hearsay/node'
 import { Cluster, type Member, trio, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { recorded } from '@hearsay/test-kit/simulation/seeds.ts'
 import { Sidecar } from '@hearsay/test-kit/simulation/sidecar.ts'
 import { expect, it } from 'vitest'
 
@@ -52,6 +53,23 @@ it.each([0, 800, 1500, 3000, 8000])(
       expect(history.join(' ')).toMatch(/^(leave|suspect leave|suspect fail|suspect fail join leave) join-moved$/)
   },
 )
+
+it('a peer whose link to a moved member is broken learns of the move from the others', async () => {
+  const cluster = new Cluster(recorded(1))
+  const peers = [await cluster.start('peer-0')]
+  for (const index of upTo(4)) peers.push(await cluster.start(`peer-${index + 1}`, peers[0]))
+  await cluster.start('c', peers[0])
+  await cluster.wait(5000)
+  cluster.crash('c')
+  cluster.hosts.move('c')
+  const { address } = cluster.hosts.named('c')
+  const { node } = peers[3]!
+  cluster.network.cut(node.address, address, 'both')
+  const starting = cluster.spawn('c', peers[0])
+  await cluster.wait(3000)
+  expect(node.member('c')).toMatchObject({ address, status: 'alive' })
+  await cluster.finish(starting)
+})
 
 it.each([0, 50, 150])('two members that move %i ms apart list each other after announce()', async (ms) => {
   const { cluster, a } = await trio()
