@@ -29,6 +29,10 @@ const realtime = { name: 'real-time tests', run: 'npm run test:realtime' }
 const peers = { name: 'Go peers and servers', run: ['interop', 'databases'].map(buildPeers).join(' && ') }
 const oracles = { name: 'oracles in Go', run: 'npm run interop -- .sim. --maxWorkers=1' }
 const interop = { name: 'interop', run: `npm run interop -- --exclude '**/*.sim.*'`, shown: 40 }
+/** Its ring entries get no heartbeats, so they turn unhealthy if other suites slow a test down to half a minute. */
+const DOCTOR_TEST = 'doctor-deployments.nightly.test.ts'
+const doctor = { name: "doctor in Grafana's deployments", run: `npm run interop -- ${DOCTOR_TEST}` }
+const otherInterop = { ...interop, run: `${interop.run} --exclude '**/${DOCTOR_TEST}'` }
 const networkFaults = { name: 'network faults', run: 'npm run interop -- --root chaos', shown: 40 }
 const processes = { name: 'real processes', run: 'npx vitest run --root tests/programs/deployment' }
 /** The first uses both cores for minutes, which starves other suites. The second asserts a latency. */
@@ -80,7 +84,7 @@ const gate = [
 /** Everything else, with fixed seeds. */
 const nightly = [
   // Starved of CPU time, a cluster of etcd elects no leader.
-  ...inLane('exclusive', [unit, peers, databases, loadTests].map(inFull)),
+  ...inLane('exclusive', [unit, peers, databases, loadTests, doctor].map(inFull)),
   ...inLane('cpu', [
     { name: 'ways to install', run: 'node tests/install/installs.mjs', shown: 70 },
     inFull(scenarios),
@@ -103,7 +107,7 @@ const nightly = [
   ]),
   ...inLane('realtime', [
     { name: 'restarts beside dskit', run: 'npm run interop -- --root restarts', shown: 70 },
-    ...[networkFaults, otherProcesses, interop, releasedPrograms, realtime, socketIo, browser].map(inFull),
+    ...[networkFaults, otherProcesses, otherInterop, releasedPrograms, realtime, socketIo, browser].map(inFull),
     inFull({ name: 'rooms in a browser', run: 'npx vitest run --root tests/programs/browser/rooms' }),
     bench('gossip settings beside dskit', '--gossip --quick'),
     bench('streams beside TLS', '--streams --quick'),
