@@ -35,6 +35,11 @@ export function cuttable(inner: Transport): CuttableTransport {
       if (blocksStreams && unreachable.has(to))
         throw new TransportError('DIAL_FAILED', `${to} is on the other side`, to)
       const stream = await inner.dial(to, options)
+      // The cut may have come while the dial was in flight.
+      if (blocksStreams && unreachable.has(to)) {
+        stream.destroy()
+        throw new TransportError('DIAL_FAILED', `${to} is on the other side`, to)
+      }
       dialled = [...dialled.filter(([, each]) => each.deref()), [to, new WeakRef(stream)]]
       return stream
     },

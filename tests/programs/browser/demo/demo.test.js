@@ -82,11 +82,12 @@ it('refuses requests without the token, from another origin, or with an invalid 
 
 it('splits the network, so that writes stay on their side until it heals', async () => {
   await split()
+  // The page announces the split before each member's process has applied it.
+  await textOf(`${row('cleo')} .seen`).toMatch(/suspect|dead/)
   await write('ada', 'menu', 'soup')
   await textsOf('#copies li').toContain('menu = soup on ada, bob')
   await write('cleo', 'menu', '<b>pie</b>')
   await textsOf('#copies li').toContain('menu = <b>pie</b> on cleo')
-  await textOf(`${row('cleo')} .seen`).toMatch(/suspect|dead/)
   await textsOf('#copies li').toContain('menu = soup on ada, bob')
   await button('Heal the network').click()
   await textsOf('#copies li').toContain('menu = <b>pie</b> on ada, bob, cleo')
