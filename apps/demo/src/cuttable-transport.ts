@@ -11,12 +11,13 @@ export function cuttable(inner: Transport): CuttableTransport {
   let blocksStreams = true
   /** The outgoing streams. A closed one drops out when it is garbage-collected. */
   let dialled: readonly (readonly [Address, WeakRef<TransportStream>])[] = []
+  const isBlocked = (to: Address): boolean => blocksStreams && unreachable.has(to)
   return {
     packetBudgetBytes: inner.packetBudgetBytes,
     cut(addresses, traffic = 'all') {
       blocksStreams = traffic === 'all'
       unreachable = new Set(addresses)
-      if (blocksStreams) for (const [to, stream] of dialled) if (unreachable.has(to)) stream.deref()?.destroy()
+      for (const [to, stream] of dialled) if (isBlocked(to)) stream.deref()?.destroy()
     },
     listen: (handler) =>
       inner.listen({
@@ -32,16 +33,14 @@ export function cuttable(inner: Transport): CuttableTransport {
       if (!unreachable.has(to)) inner.send(to, packet, lane)
     },
     async dial(to, options) {
-      if (blocksStreams && unreachable.has(to))
-        throw new TransportError('DIAL_FAILED', `${to} is on the other side`, to)
-      const stream = await inner.dial(to, options)
-      // The cut may have come while the dial was in flight.
-      if (blocksStreams && unreachable.has(to)) {
+      if (!isBlocked(to)) {
+        const stream = await inner.dial(to, options)
+        dialled = [...dialled.filter(([, each]) => each.deref()), [to, new WeakRef(stream)]]
+        // A cut may have come while the dial was in flight.
+        if (!isBlocked(to)) return stream
         stream.destroy()
-        throw new TransportError('DIAL_FAILED', `${to} is on the other side`, to)
       }
-      dialled = [...dialled.filter(([, each]) => each.deref()), [to, new WeakRef(stream)]]
-      return stream
+      throw new TransportError('DIAL_FAILED', `${to} is on the other side`, to)
     },
     stats: () => inner.stats(),
     activity: () => inner.activity?.() ?? 0,
