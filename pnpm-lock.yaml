@@ -305,31 +305,31 @@ importers:
     dependencies:
       '@hearsay/admin':
         specifier: workspace:*
-        version: link:../../packages/admin
+        version: link:../../packages/operations/admin
       '@hearsay/cli':
         specifier: workspace:*
-        version: link:../../packages/cli
+        version: link:../../packages/operations/cli
       '@hearsay/config':
         specifier: workspace:*
-        version: link:../../packages/config
+        version: link:../../packages/operations/config
       '@hearsay/node':
         specifier: link:../node
         version: link:../node
       '@hearsay/ring-stores':
         specifier: workspace:*
-        version: link:../../packages/ring-stores
+        version: link:../../packages/extensions/ring-stores
       '@hearsay/runtime':
         specifier: workspace:*
-        version: link:../../packages/runtime
+        version: link:../../packages/support/runtime
 
   apps/demo:
     dependencies:
       '@hearsay/admin':
         specifier: workspace:^
-        version: link:../../packages/admin
+        version: link:../../packages/operations/admin
       '@hearsay/config':
         specifier: workspace:^
-        version: link:../../packages/config
+        version: link:../../packages/operations/config
       '@hearsay/node':
         specifier: link:../node
         version: link:../node
@@ -341,7 +341,7 @@ importers:
     dependencies:
       '@hearsay/discovery':
         specifier: workspace:*
-        version: link:../../packages/discovery
+        version: link:../../packages/extensions/discovery
       '@hearsay/kv':
         specifier: workspace:*
         version: link:../../packages/kv
@@ -350,19 +350,19 @@ importers:
         version: link:../../packages/membership
       '@hearsay/messaging':
         specifier: workspace:*
-        version: link:../../packages/messaging
+        version: link:../../packages/extensions/messaging
       '@hearsay/persistence':
         specifier: workspace:*
-        version: link:../../packages/persistence
+        version: link:../../packages/extensions/persistence
       '@hearsay/ring':
         specifier: workspace:*
         version: link:../../packages/ring
       '@hearsay/runtime':
         specifier: workspace:*
-        version: link:../../packages/runtime
+        version: link:../../packages/support/runtime
       '@hearsay/serf':
         specifier: workspace:*
-        version: link:../../packages/serf
+        version: link:../../packages/extensions/serf
       '@hearsay/transport':
         specifier: workspace:*
         version: link:../../packages/transport
@@ -390,58 +390,58 @@ importers:
     dependencies:
       '@hearsay/admin':
         specifier: workspace:^
-        version: link:../packages/admin
+        version: link:../packages/operations/admin
       '@hearsay/cli':
         specifier: workspace:^
-        version: link:../packages/cli
+        version: link:../packages/operations/cli
       '@hearsay/config':
         specifier: workspace:^
-        version: link:../packages/config
+        version: link:../packages/operations/config
       '@hearsay/discovery':
         specifier: workspace:^
-        version: link:../packages/discovery
+        version: link:../packages/extensions/discovery
       '@hearsay/encoding':
         specifier: workspace:^
-        version: link:../packages/encoding
+        version: link:../packages/support/encoding
       '@hearsay/etcd':
         specifier: workspace:^
-        version: link:../packages/etcd
+        version: link:../packages/extensions/etcd
       '@hearsay/kv':
         specifier: workspace:^
         version: link:../packages/kv
       '@hearsay/lease':
         specifier: workspace:^
-        version: link:../packages/lease
+        version: link:../packages/extensions/lease
       '@hearsay/membership':
         specifier: workspace:^
         version: link:../packages/membership
       '@hearsay/messaging':
         specifier: workspace:^
-        version: link:../packages/messaging
+        version: link:../packages/extensions/messaging
       '@hearsay/node':
         specifier: link:../apps/node
         version: link:../apps/node
       '@hearsay/persistence':
         specifier: workspace:^
-        version: link:../packages/persistence
+        version: link:../packages/extensions/persistence
       '@hearsay/ring':
         specifier: workspace:^
         version: link:../packages/ring
       '@hearsay/ring-stores':
         specifier: workspace:^
-        version: link:../packages/ring-stores
+        version: link:../packages/extensions/ring-stores
       '@hearsay/runtime':
         specifier: workspace:^
-        version: link:../packages/runtime
+        version: link:../packages/support/runtime
       '@hearsay/serf':
         specifier: workspace:^
-        version: link:../packages/serf
+        version: link:../packages/extensions/serf
       '@hearsay/sharding':
         specifier: workspace:^
-        version: link:../packages/sharding
+        version: link:../packages/extensions/sharding
       '@hearsay/simulator':
         specifier: workspace:^
-        version: link:../packages/simulator
+        version: link:../packages/support/simulator
       '@hearsay/transport':
         specifier: workspace:^
         version: link:../packages/transport
@@ -487,14 +487,14 @@ importers:
         version: link:../../packages/membership
       '@hearsay/messaging':
         specifier: workspace:^
-        version: link:../../packages/messaging
+        version: link:../../packages/extensions/messaging
       '@hearsay/transport':
         specifier: workspace:^
         version: link:../../packages/transport
     devDependencies:
       '@hearsay/simulator':
         specifier: workspace:^
-        version: link:../../packages/simulator
+        version: link:../../packages/support/simulator
 
   examples/feature-flags:
     dependencies:
@@ -516,10 +516,10 @@ importers:
         version: link:../../packages/membership
       '@hearsay/messaging':
         specifier: workspace:^
-        version: link:../../packages/messaging
+        version: link:../../packages/extensions/messaging
       '@hearsay/persistence':
         specifier: workspace:^
-        version: link:../../packages/persistence
+        version: link:../../packages/extensions/persistence
       '@hearsay/ring':
         specifier: workspace:^
         version: link:../../packages/ring
@@ -537,7 +537,7 @@ importers:
     dependencies:
       '@hearsay/lease':
         specifier: workspace:^
-        version: link:../../packages/lease
+        version: link:../../packages/extensions/lease
       '@hearsay/node':
         specifier: link:../../apps/node
         version: link:../../apps/node
@@ -562,13 +562,13 @@ importers:
         version: 11.3.8
       '@hearsay/admin':
         specifier: workspace:^
-        version: link:../../packages/admin
+        version: link:../../packages/operations/admin
       '@hearsay/node':
         specifier: link:../../apps/node
         version: link:../../apps/node
       '@hearsay/sharding':
         specifier: workspace:^
-        version: link:../../packages/sharding
+        version: link:../../packages/extensions/sharding
       fastify:
         specifier: 'catalog:'
         version: 5.12.10
@@ -599,7 +599,7 @@ importers:
         version: link:../../apps/node
       '@hearsay/socket.io-adapter':
         specifier: workspace:^
-        version: link:../../packages/socket.io-adapter
+        version: link:../../packages/extensions/socket.io-adapter
       socket.io:
         specifier: 'catalog:'
         version: 4.8.4(supports-color@7.2.0)
@@ -611,23 +611,223 @@ importers:
         specifier: 'catalog:'
         version: 9.0.0(postcss@8.5.36)(typescript@6.0.3)(yaml@2.9.1)
 
-  packages/admin:
+  packages/extensions/discovery:
+    dependencies:
+      '@hearsay/membership':
+        specifier: workspace:*
+        version: link:../../membership
+      '@hearsay/runtime':
+        specifier: workspace:*
+        version: link:../../support/runtime
+      '@hearsay/transport':
+        specifier: workspace:*
+        version: link:../../transport
+      '@hearsay/wire':
+        specifier: workspace:*
+        version: link:../../wire
+
+  packages/extensions/etcd:
+    dependencies:
+      '@hearsay/encoding':
+        specifier: workspace:*
+        version: link:../../support/encoding
+      '@hearsay/runtime':
+        specifier: workspace:*
+        version: link:../../support/runtime
+
+  packages/extensions/lease:
+    dependencies:
+      '@hearsay/etcd':
+        specifier: workspace:*
+        version: link:../etcd
+      '@hearsay/runtime':
+        specifier: workspace:*
+        version: link:../../support/runtime
+      etcd3:
+        specifier: ^1.1.0
+        version: 1.1.2
+      ioredis:
+        specifier: '>=5'
+        version: 6.2.0(supports-color@7.2.0)
+      pg:
+        specifier: ^8.0.0
+        version: 8.23.1
+      postgres:
+        specifier: ^3.4.0 || ^4.0.0
+        version: 4.4.0
+      redis:
+        specifier: '>=4'
+        version: 6.4.0(@opentelemetry/api@1.10.0)
+    devDependencies:
+      '@kubernetes/client-node':
+        specifier: 'catalog:'
+        version: 2.0.3(bare-buffer@3.7.5)(supports-color@7.2.0)
+
+  packages/extensions/messaging:
+    dependencies:
+      '@hearsay/encoding':
+        specifier: workspace:*
+        version: link:../../support/encoding
+      '@hearsay/membership':
+        specifier: workspace:*
+        version: link:../../membership
+      '@hearsay/runtime':
+        specifier: workspace:*
+        version: link:../../support/runtime
+      '@hearsay/transport':
+        specifier: workspace:*
+        version: link:../../transport
+      '@hearsay/wire':
+        specifier: workspace:*
+        version: link:../../wire
+    devDependencies:
+      '@opentelemetry/api':
+        specifier: 'catalog:'
+        version: 1.10.0
+
+  packages/extensions/persistence:
     dependencies:
       '@hearsay/kv':
         specifier: workspace:*
-        version: link:../kv
+        version: link:../../kv
+      '@hearsay/membership':
+        specifier: workspace:*
+        version: link:../../membership
+      '@hearsay/ring':
+        specifier: workspace:*
+        version: link:../../ring
+      '@hearsay/runtime':
+        specifier: workspace:*
+        version: link:../../support/runtime
+
+  packages/extensions/ring-stores:
+    dependencies:
+      '@hearsay/encoding':
+        specifier: workspace:*
+        version: link:../../support/encoding
+      '@hearsay/etcd':
+        specifier: workspace:*
+        version: link:../etcd
+      '@hearsay/kv':
+        specifier: workspace:*
+        version: link:../../kv
+      '@hearsay/ring':
+        specifier: workspace:*
+        version: link:../../ring
+      '@hearsay/runtime':
+        specifier: workspace:*
+        version: link:../../support/runtime
+
+  packages/extensions/serf:
+    dependencies:
+      '@hearsay/encoding':
+        specifier: workspace:*
+        version: link:../../support/encoding
+      '@hearsay/membership':
+        specifier: workspace:*
+        version: link:../../membership
+      '@hearsay/runtime':
+        specifier: workspace:*
+        version: link:../../support/runtime
+      '@hearsay/wire':
+        specifier: workspace:*
+        version: link:../../wire
+
+  packages/extensions/sharding:
+    dependencies:
+      '@hearsay/encoding':
+        specifier: workspace:*
+        version: link:../../support/encoding
+      '@hearsay/node':
+        specifier: link:../../../apps/node
+        version: link:../../../apps/node
+      '@hearsay/runtime':
+        specifier: workspace:*
+        version: link:../../support/runtime
+    devDependencies:
+      yjs:
+        specifier: 'catalog:'
+        version: 13.6.33
+
+  packages/extensions/socket.io-adapter:
+    dependencies:
+      '@hearsay/node':
+        specifier: link:../../../apps/node
+        version: link:../../../apps/node
+      '@hearsay/runtime':
+        specifier: workspace:*
+        version: link:../../support/runtime
+      socket.io-adapter:
+        specifier: 'catalog:'
+        version: 2.5.9(supports-color@7.2.0)
+      socket.io-parser:
+        specifier: 'catalog:'
+        version: 4.2.8(supports-color@7.2.0)
+    devDependencies:
+      socket.io:
+        specifier: 'catalog:'
+        version: 4.8.4(supports-color@7.2.0)
+      socket.io-client:
+        specifier: 'catalog:'
+        version: 4.8.4(supports-color@7.2.0)
+      socket.io-oldest:
+        specifier: 'catalog:'
+        version: socket.io@4.3.1(supports-color@7.2.0)
+
+  packages/kv:
+    dependencies:
+      '@hearsay/encoding':
+        specifier: workspace:*
+        version: link:../support/encoding
+      '@hearsay/runtime':
+        specifier: workspace:*
+        version: link:../support/runtime
+    devDependencies:
       '@hearsay/membership':
         specifier: workspace:*
         version: link:../membership
-      '@hearsay/ring':
+      '@hearsay/messaging':
         specifier: workspace:*
-        version: link:../ring
-      '@hearsay/runtime':
+        version: link:../extensions/messaging
+      '@hearsay/transport':
         specifier: workspace:*
-        version: link:../runtime
+        version: link:../transport
       '@hearsay/wire':
         specifier: workspace:*
         version: link:../wire
+      msgpackr:
+        specifier: 'catalog:'
+        version: 2.1.3
+
+  packages/membership:
+    dependencies:
+      '@hearsay/runtime':
+        specifier: workspace:*
+        version: link:../support/runtime
+      '@hearsay/transport':
+        specifier: workspace:*
+        version: link:../transport
+      '@hearsay/wire':
+        specifier: workspace:*
+        version: link:../wire
+
+  packages/operations/admin:
+    dependencies:
+      '@hearsay/kv':
+        specifier: workspace:*
+        version: link:../../kv
+      '@hearsay/membership':
+        specifier: workspace:*
+        version: link:../../membership
+      '@hearsay/ring':
+        specifier: workspace:*
+        version: link:../../ring
+      '@hearsay/runtime':
+        specifier: workspace:*
+        version: link:../../support/runtime
+      '@hearsay/wire':
+        specifier: workspace:*
+        version: link:../../wire
       '@hono/node-server':
         specifier: 'catalog:'
         version: 2.2.0(hono@5.0.9)
@@ -639,8 +839,8 @@ importers:
         version: 15.1.3
     devDependencies:
       '@hearsay/node':
-        specifier: link:../../apps/node
-        version: link:../../apps/node
+        specifier: link:../../../apps/node
+        version: link:../../../apps/node
       '@seriousme/openapi-schema-validator':
         specifier: 'catalog:'
         version: 2.12.0
@@ -666,7 +866,7 @@ importers:
         specifier: 'catalog:'
         version: 1.66.1
 
-  packages/cli:
+  packages/operations/cli:
     dependencies:
       '@hearsay/admin':
         specifier: workspace:*
@@ -676,28 +876,28 @@ importers:
         version: link:../config
       '@hearsay/discovery':
         specifier: workspace:*
-        version: link:../discovery
+        version: link:../../extensions/discovery
       '@hearsay/kv':
         specifier: workspace:*
-        version: link:../kv
+        version: link:../../kv
       '@hearsay/membership':
         specifier: workspace:*
-        version: link:../membership
+        version: link:../../membership
       '@hearsay/node':
-        specifier: link:../../apps/node
-        version: link:../../apps/node
+        specifier: link:../../../apps/node
+        version: link:../../../apps/node
       '@hearsay/ring':
         specifier: workspace:*
-        version: link:../ring
+        version: link:../../ring
       '@hearsay/ring-stores':
         specifier: workspace:*
-        version: link:../ring-stores
+        version: link:../../extensions/ring-stores
       '@hearsay/runtime':
         specifier: workspace:*
-        version: link:../runtime
+        version: link:../../support/runtime
       '@hearsay/wire':
         specifier: workspace:*
-        version: link:../wire
+        version: link:../../wire
       commander:
         specifier: 'catalog:'
         version: 15.1.0
@@ -705,167 +905,32 @@ importers:
         specifier: 'catalog:'
         version: 4.1.5
 
-  packages/config:
+  packages/operations/config:
     dependencies:
       '@hearsay/node':
-        specifier: link:../../apps/node
-        version: link:../../apps/node
+        specifier: link:../../../apps/node
+        version: link:../../../apps/node
       '@hearsay/ring-stores':
         specifier: workspace:*
-        version: link:../ring-stores
+        version: link:../../extensions/ring-stores
       '@hearsay/runtime':
         specifier: workspace:*
-        version: link:../runtime
+        version: link:../../support/runtime
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
-
-  packages/discovery:
-    dependencies:
-      '@hearsay/membership':
-        specifier: workspace:*
-        version: link:../membership
-      '@hearsay/runtime':
-        specifier: workspace:*
-        version: link:../runtime
-      '@hearsay/transport':
-        specifier: workspace:*
-        version: link:../transport
-      '@hearsay/wire':
-        specifier: workspace:*
-        version: link:../wire
-
-  packages/encoding:
-    devDependencies:
-      msgpackr:
-        specifier: 'catalog:'
-        version: 2.1.3
-      snappyjs:
-        specifier: 'catalog:'
-        version: 0.7.0
-
-  packages/etcd:
-    dependencies:
-      '@hearsay/encoding':
-        specifier: workspace:*
-        version: link:../encoding
-      '@hearsay/runtime':
-        specifier: workspace:*
-        version: link:../runtime
-
-  packages/kv:
-    dependencies:
-      '@hearsay/encoding':
-        specifier: workspace:*
-        version: link:../encoding
-      '@hearsay/runtime':
-        specifier: workspace:*
-        version: link:../runtime
-    devDependencies:
-      '@hearsay/membership':
-        specifier: workspace:*
-        version: link:../membership
-      '@hearsay/messaging':
-        specifier: workspace:*
-        version: link:../messaging
-      '@hearsay/transport':
-        specifier: workspace:*
-        version: link:../transport
-      '@hearsay/wire':
-        specifier: workspace:*
-        version: link:../wire
-      msgpackr:
-        specifier: 'catalog:'
-        version: 2.1.3
-
-  packages/lease:
-    dependencies:
-      '@hearsay/etcd':
-        specifier: workspace:*
-        version: link:../etcd
-      '@hearsay/runtime':
-        specifier: workspace:*
-        version: link:../runtime
-      etcd3:
-        specifier: ^1.1.0
-        version: 1.1.2
-      ioredis:
-        specifier: '>=5'
-        version: 6.2.0(supports-color@7.2.0)
-      pg:
-        specifier: ^8.0.0
-        version: 8.23.1
-      postgres:
-        specifier: ^3.4.0 || ^4.0.0
-        version: 4.4.0
-      redis:
-        specifier: '>=4'
-        version: 6.4.0(@opentelemetry/api@1.10.0)
-    devDependencies:
-      '@kubernetes/client-node':
-        specifier: 'catalog:'
-        version: 2.0.3(bare-buffer@3.7.5)(supports-color@7.2.0)
-
-  packages/membership:
-    dependencies:
-      '@hearsay/runtime':
-        specifier: workspace:*
-        version: link:../runtime
-      '@hearsay/transport':
-        specifier: workspace:*
-        version: link:../transport
-      '@hearsay/wire':
-        specifier: workspace:*
-        version: link:../wire
-
-  packages/messaging:
-    dependencies:
-      '@hearsay/encoding':
-        specifier: workspace:*
-        version: link:../encoding
-      '@hearsay/membership':
-        specifier: workspace:*
-        version: link:../membership
-      '@hearsay/runtime':
-        specifier: workspace:*
-        version: link:../runtime
-      '@hearsay/transport':
-        specifier: workspace:*
-        version: link:../transport
-      '@hearsay/wire':
-        specifier: workspace:*
-        version: link:../wire
-    devDependencies:
-      '@opentelemetry/api':
-        specifier: 'catalog:'
-        version: 1.10.0
-
-  packages/persistence:
-    dependencies:
-      '@hearsay/kv':
-        specifier: workspace:*
-        version: link:../kv
-      '@hearsay/membership':
-        specifier: workspace:*
-        version: link:../membership
-      '@hearsay/ring':
-        specifier: workspace:*
-        version: link:../ring
-      '@hearsay/runtime':
-        specifier: workspace:*
-        version: link:../runtime
 
   packages/ring:
     dependencies:
       '@hearsay/encoding':
         specifier: workspace:*
-        version: link:../encoding
+        version: link:../support/encoding
       '@hearsay/kv':
         specifier: workspace:*
         version: link:../kv
       '@hearsay/runtime':
         specifier: workspace:*
-        version: link:../runtime
+        version: link:../support/runtime
     devDependencies:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
@@ -875,27 +940,18 @@ importers:
         version: link:../membership
       '@hearsay/messaging':
         specifier: workspace:*
-        version: link:../messaging
+        version: link:../extensions/messaging
 
-  packages/ring-stores:
-    dependencies:
-      '@hearsay/encoding':
-        specifier: workspace:*
-        version: link:../encoding
-      '@hearsay/etcd':
-        specifier: workspace:*
-        version: link:../etcd
-      '@hearsay/kv':
-        specifier: workspace:*
-        version: link:../kv
-      '@hearsay/ring':
-        specifier: workspace:*
-        version: link:../ring
-      '@hearsay/runtime':
-        specifier: workspace:*
-        version: link:../runtime
+  packages/support/encoding:
+    devDependencies:
+      msgpackr:
+        specifier: 'catalog:'
+        version: 2.1.3
+      snappyjs:
+        specifier: 'catalog:'
+        version: 0.7.0
 
-  packages/runtime:
+  packages/support/runtime:
     devDependencies:
       '@exodus/bytes':
         specifier: 'catalog:'
@@ -904,82 +960,26 @@ importers:
         specifier: 'catalog:'
         version: 1.0.16
 
-  packages/serf:
-    dependencies:
-      '@hearsay/encoding':
-        specifier: workspace:*
-        version: link:../encoding
-      '@hearsay/membership':
-        specifier: workspace:*
-        version: link:../membership
-      '@hearsay/runtime':
-        specifier: workspace:*
-        version: link:../runtime
-      '@hearsay/wire':
-        specifier: workspace:*
-        version: link:../wire
-
-  packages/sharding:
-    dependencies:
-      '@hearsay/encoding':
-        specifier: workspace:*
-        version: link:../encoding
-      '@hearsay/node':
-        specifier: link:../../apps/node
-        version: link:../../apps/node
-      '@hearsay/runtime':
-        specifier: workspace:*
-        version: link:../runtime
-    devDependencies:
-      yjs:
-        specifier: 'catalog:'
-        version: 13.6.33
-
-  packages/simulator:
+  packages/support/simulator:
     dependencies:
       '@hearsay/membership':
         specifier: workspace:*
-        version: link:../membership
+        version: link:../../membership
       '@hearsay/runtime':
         specifier: workspace:*
         version: link:../runtime
       '@hearsay/transport':
         specifier: workspace:*
-        version: link:../transport
+        version: link:../../transport
       '@hearsay/wire':
         specifier: workspace:*
-        version: link:../wire
-
-  packages/socket.io-adapter:
-    dependencies:
-      '@hearsay/node':
-        specifier: link:../../apps/node
-        version: link:../../apps/node
-      '@hearsay/runtime':
-        specifier: workspace:*
-        version: link:../runtime
-      socket.io-adapter:
-        specifier: 'catalog:'
-        version: 2.5.9(supports-color@7.2.0)
-      socket.io-parser:
-        specifier: 'catalog:'
-        version: 4.2.8(supports-color@7.2.0)
-    devDependencies:
-      socket.io:
-        specifier: 'catalog:'
-        version: 4.8.4(supports-color@7.2.0)
-      socket.io-client:
-        specifier: 'catalog:'
-        version: 4.8.4(supports-color@7.2.0)
-      socket.io-oldest:
-        specifier: 'catalog:'
-        version: socket.io@4.3.1(supports-color@7.2.0)
+        version: link:../../wire
 
   packages/transport:
     dependencies:
       '@hearsay/runtime':
         specifier: workspace:*
-        version: link:../runtime
+        version: link:../support/runtime
     devDependencies:
       selfsigned:
         specifier: 'catalog:'
@@ -989,10 +989,10 @@ importers:
     dependencies:
       '@hearsay/encoding':
         specifier: workspace:*
-        version: link:../encoding
+        version: link:../support/encoding
       '@hearsay/runtime':
         specifier: workspace:*
-        version: link:../runtime
+        version: link:../support/runtime
     devDependencies:
       '@msgpack/msgpack':
         specifier: 'catalog:'
@@ -1002,7 +1002,7 @@ importers:
     dependencies:
       '@hearsay/encoding':
         specifier: workspace:^
-        version: link:../../packages/encoding
+        version: link:../../packages/support/encoding
       '@hearsay/kv':
         specifier: workspace:^
         version: link:../../packages/kv
@@ -1011,7 +1011,7 @@ importers:
         version: link:../../packages/membership
       '@hearsay/messaging':
         specifier: workspace:^
-        version: link:../../packages/messaging
+        version: link:../../packages/extensions/messaging
       '@hearsay/node':
         specifier: link:../../apps/node
         version: link:../../apps/node
@@ -1020,13 +1020,13 @@ importers:
         version: link:../../packages/ring
       '@hearsay/ring-stores':
         specifier: workspace:^
-        version: link:../../packages/ring-stores
+        version: link:../../packages/extensions/ring-stores
       '@hearsay/sharding':
         specifier: workspace:^
-        version: link:../../packages/sharding
+        version: link:../../packages/extensions/sharding
       '@hearsay/socket.io-adapter':
         specifier: workspace:^
-        version: link:../../packages/socket.io-adapter
+        version: link:../../packages/extensions/socket.io-adapter
       '@hearsay/transport':
         specifier: workspace:^
         version: link:../../packages/transport
@@ -1075,7 +1075,7 @@ importers:
     dependencies:
       '@hearsay/encoding':
         specifier: workspace:^
-        version: link:../../packages/encoding
+        version: link:../../packages/support/encoding
       '@hearsay/kv':
         specifier: workspace:^
         version: link:../../packages/kv
@@ -1084,7 +1084,7 @@ importers:
         version: link:../../packages/membership
       '@hearsay/messaging':
         specifier: workspace:^
-        version: link:../../packages/messaging
+        version: link:../../packages/extensions/messaging
       '@hearsay/transport':
         specifier: workspace:^
         version: link:../../packages/transport
@@ -1100,7 +1100,7 @@ importers:
     devDependencies:
       '@hearsay/etcd':
         specifier: workspace:^
-        version: link:../../packages/etcd
+        version: link:../../packages/extensions/etcd
       '@hearsay/kv':
         specifier: workspace:^
         version: link:../../packages/kv
@@ -1112,13 +1112,13 @@ importers:
         version: link:../../packages/ring
       '@hearsay/ring-stores':
         specifier: workspace:^
-        version: link:../../packages/ring-stores
+        version: link:../../packages/extensions/ring-stores
       '@hearsay/sharding':
         specifier: workspace:^
-        version: link:../../packages/sharding
+        version: link:../../packages/extensions/sharding
       '@hearsay/simulator':
         specifier: workspace:^
-        version: link:../../packages/simulator
+        version: link:../../packages/support/simulator
       '@hearsay/transport':
         specifier: workspace:^
         version: link:../../packages/transport
@@ -1154,16 +1154,16 @@ importers:
     dependencies:
       '@hearsay/etcd':
         specifier: workspace:^
-        version: link:../../../packages/etcd
+        version: link:../../../packages/extensions/etcd
       '@hearsay/lease':
         specifier: workspace:^
-        version: link:../../../packages/lease
+        version: link:../../../packages/extensions/lease
       '@hearsay/node':
         specifier: link:../../../apps/node
         version: link:../../../apps/node
       '@hearsay/sharding':
         specifier: workspace:^
-        version: link:../../../packages/sharding
+        version: link:../../../packages/extensions/sharding
       '@kubernetes/client-node':
         specifier: 'catalog:'
         version: 2.0.3(bare-buffer@3.7.5)(supports-color@7.2.0)
@@ -1230,10 +1230,10 @@ importers:
         version: link:../../../apps/node
       '@hearsay/ring-stores':
         specifier: workspace:^
-        version: link:../../../packages/ring-stores
+        version: link:../../../packages/extensions/ring-stores
       '@hearsay/sharding':
         specifier: workspace:^
-        version: link:../../../packages/sharding
+        version: link:../../../packages/extensions/sharding
       '@hearsay/transport':
         specifier: workspace:^
         version: link:../../../packages/transport
@@ -1279,16 +1279,16 @@ importers:
     dependencies:
       '@hearsay/admin':
         specifier: workspace:^
-        version: link:../../../packages/admin
+        version: link:../../../packages/operations/admin
       '@hearsay/config':
         specifier: workspace:^
-        version: link:../../../packages/config
+        version: link:../../../packages/operations/config
       '@hearsay/daemon':
         specifier: workspace:^
         version: link:../../../apps/daemon
       '@hearsay/encoding':
         specifier: workspace:^
-        version: link:../../../packages/encoding
+        version: link:../../../packages/support/encoding
       '@hearsay/kv':
         specifier: workspace:^
         version: link:../../../packages/kv
@@ -1303,13 +1303,13 @@ importers:
         version: link:../../../packages/ring
       '@hearsay/ring-stores':
         specifier: workspace:^
-        version: link:../../../packages/ring-stores
+        version: link:../../../packages/extensions/ring-stores
       '@hearsay/serf':
         specifier: workspace:^
-        version: link:../../../packages/serf
+        version: link:../../../packages/extensions/serf
       '@hearsay/sharding':
         specifier: workspace:^
-        version: link:../../../packages/sharding
+        version: link:../../../packages/extensions/sharding
       '@hearsay/transport':
         specifier: workspace:^
         version: link:../../../packages/transport
@@ -1338,7 +1338,7 @@ importers:
         version: link:../../../apps/node
       '@hearsay/socket.io-adapter':
         specifier: workspace:^
-        version: link:../../../packages/socket.io-adapter
+        version: link:../../../packages/extensions/socket.io-adapter
       '@socket.io/redis-adapter':
         specifier: 'catalog:'
         version: 8.3.0(socket.io-adapter@2.5.9(supports-color@7.2.0))(supports-color@7.2.0)
@@ -1371,28 +1371,28 @@ importers:
         version: link:../../../packages/kv
       '@hearsay/lease':
         specifier: workspace:^
-        version: link:../../../packages/lease
+        version: link:../../../packages/extensions/lease
       '@hearsay/membership':
         specifier: workspace:^
         version: link:../../../packages/membership
       '@hearsay/messaging':
         specifier: workspace:^
-        version: link:../../../packages/messaging
+        version: link:../../../packages/extensions/messaging
       '@hearsay/node':
         specifier: link:../../../apps/node
         version: link:../../../apps/node
       '@hearsay/persistence':
         specifier: workspace:^
-        version: link:../../../packages/persistence
+        version: link:../../../packages/extensions/persistence
       '@hearsay/ring':
         specifier: workspace:^
         version: link:../../../packages/ring
       '@hearsay/sharding':
         specifier: workspace:*
-        version: link:../../../packages/sharding
+        version: link:../../../packages/extensions/sharding
       '@hearsay/simulator':
         specifier: workspace:^
-        version: link:../../../packages/simulator
+        version: link:../../../packages/support/simulator
       '@hearsay/transport':
         specifier: workspace:^
         version: link:../../../packages/transport
@@ -1408,25 +1408,25 @@ importers:
     devDependencies:
       '@hearsay/admin':
         specifier: workspace:^
-        version: link:../../../packages/admin
+        version: link:../../../packages/operations/admin
       '@hearsay/discovery':
         specifier: workspace:^
-        version: link:../../../packages/discovery
+        version: link:../../../packages/extensions/discovery
       '@hearsay/etcd':
         specifier: workspace:^
-        version: link:../../../packages/etcd
+        version: link:../../../packages/extensions/etcd
       '@hearsay/kv':
         specifier: workspace:^
         version: link:../../../packages/kv
       '@hearsay/lease':
         specifier: workspace:^
-        version: link:../../../packages/lease
+        version: link:../../../packages/extensions/lease
       '@hearsay/membership':
         specifier: workspace:^
         version: link:../../../packages/membership
       '@hearsay/messaging':
         specifier: workspace:^
-        version: link:../../../packages/messaging
+        version: link:../../../packages/extensions/messaging
       '@hearsay/node':
         specifier: link:../../../apps/node
         version: link:../../../apps/node
@@ -1435,13 +1435,13 @@ importers:
         version: link:../../../packages/ring
       '@hearsay/ring-stores':
         specifier: workspace:^
-        version: link:../../../packages/ring-stores
+        version: link:../../../packages/extensions/ring-stores
       '@hearsay/simulator':
         specifier: workspace:^
-        version: link:../../../packages/simulator
+        version: link:../../../packages/support/simulator
       '@hearsay/socket.io-adapter':
         specifier: workspace:^
-        version: link:../../../packages/socket.io-adapter
+        version: link:../../../packages/extensions/socket.io-adapter
       '@hearsay/transport':
         specifier: workspace:^
         version: link:../../../packages/transport

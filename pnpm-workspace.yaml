@@ -1,4 +1,12 @@
-packages: [packages/*, apps/*, docs, tests/*, tests/programs/*, tests/simulations/*, examples/*, tooling/*]
+packages:
+  - packages/*
+  - packages/{extensions,operations,support}/*
+  - apps/*
+  - docs
+  - tests/*
+  - tests/{programs,simulations}/*
+  - examples/*
+  - tooling/*
 
 # Tests and configurations may import any package of the workspace, as they may Vitest and tsup. Declaring those would
 # form cycles, because the test kit depends on the packages whose tests use it.

@@ -1,7 +1,9 @@
 // Goal: the public entry points export what the manual shows and the types that it needs, and nothing else. Method: the
 // TypeScript compiler lists the exports and follows their declarations, and the names are looked up in the manual.
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+
+import { readFileSync } from 'node:fs'
+import { dirname, join, posix } from 'node:path'
+import { packageFolders } from '@hearsay/bootstrap/package-folders.mjs'
 import { sourceFiles } from '@hearsay/bootstrap/source-files.mjs'
 import { surfaceProblems } from '@hearsay/generate/public-api.mjs'
 import { describe, expect, it } from 'vitest'
@@ -9,18 +11,14 @@ import { describe, expect, it } from 'vitest'
 const root = join(import.meta.dirname, '..', '..')
 
 /** The source file of each entry point. */
-const entryPoints = ['packages', 'apps'].flatMap((parent) =>
-  readdirSync(join(root, parent)).flatMap((folder) => {
-    const manifest = join(root, parent, folder, 'package.json')
-    if (!existsSync(manifest)) return []
-    const { exports = {} }: { exports?: Record<string, Record<string, string>> } = JSON.parse(
-      readFileSync(manifest, 'utf8'),
-    )
-    return Object.values(exports).flatMap(({ '@hearsay/source': source }) =>
-      source && !source.includes('*') ? [join(root, parent, folder, source)] : [],
-    )
-  }),
-)
+const entryPoints = packageFolders(root).flatMap((folder) => {
+  const { exports = {} }: { exports?: Record<string, Record<string, string>> } = JSON.parse(
+    readFileSync(join(root, folder, 'package.json'), 'utf8'),
+  )
+  return Object.values(exports).flatMap(({ '@hearsay/source': source }) =>
+    source && !source.includes('*') ? [join(root, folder, source)] : [],
+  )
+})
 
 /**
  * The guides, the reference and the READMEs. The table of limits is excluded, because it also lists private constants.
@@ -99,12 +97,9 @@ it('no entry point exports a value as a type only', async () => {
 }, 60_000)
 
 it('every published package has the script that makes `npm pack` produce a standalone tarball', () => {
-  const scripts = ['packages', 'apps'].flatMap((parent) =>
-    readdirSync(join(root, parent)).flatMap((folder) => {
-      const file = join(root, parent, folder, 'package.json')
-      const manifest = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : { private: true }
-      return manifest.private ? [] : [[manifest.name, manifest.scripts.postpack]]
-    }),
-  )
-  expect(scripts).toEqual(scripts.map(([name]) => [name, 'node ../../tooling/release/pack.mjs --replace']))
+  for (const folder of packageFolders(root)) {
+    const manifest = JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8'))
+    const script = posix.relative(folder, 'tooling/release/pack.mjs')
+    if (!manifest.private) expect(manifest.scripts.postpack, manifest.name).toBe(`node ${script} --replace`)
+  }
 })

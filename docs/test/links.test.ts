@@ -1,8 +1,10 @@
 // Goal: no page has a broken link, including package READMEs as the registry shows them. Method: a Markdown parser
 // extracts links and headings, and anchors are derived as on GitHub.
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+
+import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { packageFolders } from '@hearsay/bootstrap/package-folders.mjs'
 import { sourceFiles } from '@hearsay/bootstrap/source-files.mjs'
 import GithubSlugger from 'github-slugger'
 import MarkdownIt from 'markdown-it'
@@ -64,9 +66,7 @@ it('in source files point to existing pages', () => {
 })
 
 describe('package READMEs as published to the registry', () => {
-  const directories = ['packages', 'apps'].flatMap((parent) =>
-    readdirSync(join(root, parent)).map((name) => `${parent}/${name}`),
-  )
+  const directories = packageFolders(root)
   const base = 'https://example.org/hearsay/blob/main'
 
   it.each(directories.filter((name) => existsSync(join(root, name, 'README.md'))))(

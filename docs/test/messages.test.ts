@@ -7,7 +7,7 @@ import { expect, it } from 'vitest'
 const root = join(import.meta.dirname, '..', '..')
 
 it('the table of failed calls lists every messaging error code', () => {
-  const errors = readFileSync(join(root, 'packages', 'messaging', 'src', 'errors.ts'), 'utf8')
+  const errors = readFileSync(join(root, 'packages/extensions/messaging/src/errors.ts'), 'utf8')
   const codes = Array.from(errors.matchAll(/^ {2}\| '([A-Z_]+)'/gm), ([, code]) => code!)
   const page = readFileSync(join(root, 'docs', 'messages.md'), 'utf8')
   const section = page.split(/^## /m).find((text) => text.startsWith('When a call fails'))!

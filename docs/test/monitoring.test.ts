@@ -52,19 +52,22 @@ describe('the documented table of metric reasons', () => {
   const counted = readdirSync(join(packages, 'membership/src'), { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.ts'))
     .flatMap((file) => matches(source(`membership/src/${file}`), /(?:drops\.add|\.ignored|ignore)\('([a-z-]+)'/g))
-  const countedOnConnections = readdirSync(join(packages, 'messaging/src'), { recursive: true, encoding: 'utf8' })
+  const countedOnConnections = readdirSync(join(packages, 'extensions/messaging/src'), {
+    recursive: true,
+    encoding: 'utf8',
+  })
     .filter((file) => file.endsWith('.ts'))
     .flatMap((file) =>
       matches(
-        source(`messaging/src/${file}`),
+        source(`extensions/messaging/src/${file}`),
         /(?:\.(?:drop|refuse|reject)\(|ignore\(effects, |'ignored', reason: )'([a-z-]+)'/g,
       ),
     )
   const reasons = new Set([
     ...wordsOf('wire/src/drop.ts', 'DropReason'),
     ...wordsOf('transport/src/transport.ts', 'TransportDropReason'),
-    ...wordsOf('messaging/src/wire/batches.ts', 'BatchProblem'),
-    ...wordsOf('messaging/src/sessions/inputs-effects.ts', 'CloseReason').flatMap((reason) =>
+    ...wordsOf('extensions/messaging/src/wire/batches.ts', 'BatchProblem'),
+    ...wordsOf('extensions/messaging/src/sessions/inputs-effects.ts', 'CloseReason').flatMap((reason) =>
       reason === 'idle' ? [] : `connection-${reason}`,
     ),
     ...counted,

@@ -6,6 +6,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { packageFolders } from '@hearsay/bootstrap/package-folders.mjs'
 import { build, type Plugin } from 'esbuild'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { bundling } from './bundling.ts'
@@ -16,9 +17,7 @@ afterAll(() => rmSync(scratch, { recursive: true, force: true }))
 
 const readmes = [
   'README.md',
-  ...['packages', 'apps'].flatMap((parent) =>
-    readdirSync(join(root, parent)).map((name) => `${parent}/${name}/README.md`),
-  ),
+  ...packageFolders(root).map((folder) => `${folder}/README.md`),
   ...readdirSync(join(root, 'docs')).flatMap((name) => (name.endsWith('.md') ? [`docs/${name}`] : [])),
 ].filter((file) => existsSync(join(root, file)) && /^```ts$/m.test(readFileSync(join(root, file), 'utf8')))
 

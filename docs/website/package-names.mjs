@@ -4,7 +4,7 @@ import { Converter } from 'typedoc'
 export function load(app) {
   app.converter.on(Converter.EVENT_RESOLVE_BEGIN, ({ project }) => {
     for (const module of project.children ?? []) {
-      const [, name] = /^(?:apps|packages)\/([^/]+)\/src$/.exec(module.name) ?? []
+      const [, name] = /([^/]+)\/src$/.exec(module.name) ?? []
       if (name) module.name = `@hearsay/${name}`
     }
   })

@@ -161,7 +161,7 @@ function writeWithRoutes(folder, name) {
 
 function writeSocketIo(folder) {
   const listener = `async ({ url }, response) => response.end(await respond(visits, ...url.split('/').slice(1)))`
-  let code = codeBlock('packages/socket.io-adapter/README.md', 'import { createServer }')
+  let code = codeBlock('packages/extensions/socket.io-adapter/README.md', 'import { createServer }')
   code = replaced(code, /join: \[.*\]/, LOOPBACK_OPTIONS)
   code = replaced(code, 'listen(3000)', `listen(process.env.PORT, '127.0.0.1')`)
   code = replaced(code, 'const httpServer = createServer()', withVisits(`const httpServer = createServer(${listener})`))

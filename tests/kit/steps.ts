@@ -23,7 +23,7 @@ function takeBlocks(): number {
     scripts = result
   })
   return scripts
-    .filter(({ url }) => /\/packages\/[^/]+\/src\//.test(url))
+    .filter(({ url }) => /\/packages\/(?:[^/]+\/){1,2}src\//.test(url))
     .flatMap(({ functions }) => functions.flatMap(({ ranges }) => ranges))
     .reduce((sum, { count }) => sum + count, 0)
 }

@@ -6,7 +6,6 @@
 // everything before the `&` as the assignment of an unused variable.
 
 import { spawn, spawnSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
 import { constants } from 'node:os'
 import { join } from 'node:path'
 import { callersFolder } from './caller.mjs'
@@ -14,11 +13,8 @@ import { root, withLock } from './checkout.mjs'
 import { run } from './commands.mjs'
 import { install } from './install.mjs'
 
-/** Flags that compile the packages as they are imported, which is much faster than building them all. */
-const fromSource = [
-  '--conditions=@hearsay/source',
-  `--import=${new URL('../vitest/register-hooks.mjs', import.meta.url)}`,
-]
+/** Flags that run the packages from their sources, which is much faster than building them all. */
+const fromSource = ['--conditions=@hearsay/source']
 const VITEST = 'node_modules/vitest/vitest.mjs'
 
 /**
@@ -44,10 +40,6 @@ const commands = {
 const [command, ...args] = process.argv.slice(2)
 // With some versions of npm, PowerShell drops the `--` of `npm run demo -- --once`. npm then passes a variable.
 if (command === 'demo' && process.env.npm_config_once === 'true') args.push('--once')
-// Vitest matches substrings, so without the slash, `packages/ring` would also select `packages/ring-stores`.
-if (command === 'test')
-  for (const [index, arg] of args.entries())
-    if (/^packages\/[^/]+$/.test(arg) && existsSync(join(root, arg))) args[index] += '/'
 await main()
 
 async function main() {

@@ -20,7 +20,7 @@ const simulate = (name, args) => ({ name, run: `npm run -s simulate -- ${args}`,
 const bench = (name, args) => ({ name, run: `npm run bench -- ${args}`, shown: 40 })
 const buildPeers = (folder) =>
   // With fewer garbage collections, the compiler fills an empty build cache sooner.
-  `GOGC=400 node --import ./tooling/vitest/register-hooks.mjs -e "(await import('./tests/programs/${folder}/src/build-peers.ts')).setup()"`
+  `GOGC=400 node -e "(await import('./tests/programs/${folder}/src/build-peers.ts')).setup()"`
 
 // The gate runs a share of each of these suites, and the nightly stage runs them in full.
 const unit = { name: 'npm test', run: 'npm test', shown: 30 }

@@ -15,7 +15,7 @@ const introduction = `# Settings of hearsayd
 † marks a flag without one. This page is generated from the source by \`npm run generate\`.`
 
 const { flags, profileNames, defaultsOf, yamlPath } = await importSource(
-  'packages/config/src/flags',
+  'packages/operations/config/src/flags',
   'flag.ts',
   'flags.ts',
   'profile-names.ts',

@@ -9,7 +9,7 @@ import { importSource } from './source.mjs'
 import { aligned } from './table.mjs'
 
 const page = join(root, 'docs', 'reference', 'http-api.md')
-const { openapi } = await importSource('packages/admin/src/openapi', 'document.ts')
+const { openapi } = await importSource('packages/operations/admin/src/openapi', 'document.ts')
 
 const methods = ['get', 'put', 'post', 'delete']
 const operations = Object.entries(openapi.paths).flatMap(([path, item]) =>

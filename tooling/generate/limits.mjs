@@ -3,8 +3,9 @@
 // `npm run generate` writes the page; with `--check` it fails if the page is out of date.
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { basename, join, relative } from 'node:path'
 import { root } from '../bootstrap/checkout.mjs'
+import { packageFolders } from '../bootstrap/package-folders.mjs'
 import { formatted } from './format.mjs'
 import { sentencesOf } from './sentences.mjs'
 import { aligned } from './table.mjs'
@@ -21,9 +22,10 @@ else if (readFileSync(page, 'utf8') !== table) {
 } else console.log('docs/reference/limits.md is what the source says')
 
 function render() {
-  const sections = ['packages', 'apps'].flatMap((parent) =>
-    readdirSync(join(root, parent)).map((name) => ({ name, limits: limitsOf(join(root, parent, name, 'src')) })),
-  )
+  const sections = packageFolders(root).map((folder) => ({
+    name: basename(folder),
+    limits: limitsOf(join(root, folder, 'src')),
+  }))
   const parts = [
     '# Limits',
     '',

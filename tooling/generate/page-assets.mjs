@@ -6,9 +6,9 @@ import { join } from 'node:path'
 import { build } from 'esbuild'
 import { root } from '../bootstrap/checkout.mjs'
 
-embed('packages/admin', {
-  pageScript: await bundled('packages/admin/page/main.ts'),
-  pageStyle: await bundled('packages/admin/page/style.css'),
+embed('packages/operations/admin', {
+  pageScript: await bundled('packages/operations/admin/page/main.ts'),
+  pageStyle: await bundled('packages/operations/admin/page/style.css'),
 })
 embed('apps/demo', {
   pageHtml: readFileSync(join(root, 'apps/demo/page/index.html'), 'utf8'),

@@ -11,26 +11,26 @@ import { root } from '../bootstrap/checkout.mjs'
  * import runtime.
  */
 const layers = {
-  'packages/runtime': {},
-  'packages/encoding': {},
+  'packages/support/runtime': {},
+  'packages/support/encoding': {},
   'packages/wire': { encoding: 'any' },
   'packages/transport': {},
   'packages/membership': { wire: 'any', transport: 'type' },
   'packages/kv': { encoding: 'any', membership: 'type', messaging: 'type' },
   'packages/ring': { encoding: 'any', kv: 'type' },
-  'packages/messaging': { encoding: 'any', wire: 'any', transport: 'type', membership: 'any' },
-  'packages/discovery': { wire: 'any', transport: 'any', membership: 'any' },
-  'packages/persistence': { kv: 'any', ring: 'any', membership: 'type' },
-  'packages/etcd': { encoding: 'any' },
-  'packages/lease': { etcd: 'any' },
-  'packages/ring-stores': { encoding: 'any', etcd: 'any', ring: 'any', kv: 'type' },
-  'packages/serf': { encoding: 'any', wire: 'any', membership: 'any' },
-  'packages/admin': { kv: 'any', membership: 'type', ring: 'type', wire: 'type' },
-  'packages/simulator': { wire: 'any', transport: 'any', membership: 'any' },
-  'packages/sharding': { encoding: 'any', node: 'type' },
-  'packages/socket.io-adapter': { node: 'type' },
-  'packages/config': { node: 'any', 'ring-stores': 'type' },
-  'packages/cli': {
+  'packages/extensions/messaging': { encoding: 'any', wire: 'any', transport: 'type', membership: 'any' },
+  'packages/extensions/discovery': { wire: 'any', transport: 'any', membership: 'any' },
+  'packages/extensions/persistence': { kv: 'any', ring: 'any', membership: 'type' },
+  'packages/extensions/etcd': { encoding: 'any' },
+  'packages/extensions/lease': { etcd: 'any' },
+  'packages/extensions/ring-stores': { encoding: 'any', etcd: 'any', ring: 'any', kv: 'type' },
+  'packages/extensions/serf': { encoding: 'any', wire: 'any', membership: 'any' },
+  'packages/operations/admin': { kv: 'any', membership: 'type', ring: 'type', wire: 'type' },
+  'packages/support/simulator': { wire: 'any', transport: 'any', membership: 'any' },
+  'packages/extensions/sharding': { encoding: 'any', node: 'type' },
+  'packages/extensions/socket.io-adapter': { node: 'type' },
+  'packages/operations/config': { node: 'any', 'ring-stores': 'type' },
+  'packages/operations/cli': {
     node: 'any',
     admin: 'any',
     config: 'any',
@@ -107,7 +107,7 @@ const folders = {
     'published',
     'member',
   ],
-  'packages/messaging': [
+  'packages/extensions/messaging': [
     'wire',
     'telemetry',
     'sessions',
@@ -120,17 +120,17 @@ const folders = {
     'announcements',
     'api',
   ],
-  'packages/sharding': ['copies', 'databases', 'placement', 'storage', 'calls', 'keys', 'handover', 'api'],
+  'packages/extensions/sharding': ['copies', 'databases', 'placement', 'storage', 'calls', 'keys', 'handover', 'api'],
 }
 const isEntryPoint = (file) => /\/src\/(index|internal|contract|laws|wrappers)\.ts$/.test(file)
 
 /** Files that touch the process: sockets, the system.ts of a package, the listener of node:http, and the requests to
  * Kubernetes, whose client offers no watch without an import. */
 const touchesProcess = (file) =>
-  file === 'packages/admin/src/node.ts' ||
-  file === 'packages/admin/src/http-server.ts' ||
-  file === 'packages/lease/src/stores/kubernetes-api.ts' ||
-  file === 'packages/runtime/src/files.ts' ||
+  file === 'packages/operations/admin/src/node.ts' ||
+  file === 'packages/operations/admin/src/http-server.ts' ||
+  file === 'packages/extensions/lease/src/stores/kubernetes-api.ts' ||
+  file === 'packages/support/runtime/src/host/files.ts' ||
   /\/system\.ts$/.test(file) ||
   /^packages\/transport\/src\/sockets\//.test(file) ||
   file.startsWith('apps/demo/')

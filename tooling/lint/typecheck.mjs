@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path'
 import { root } from '../bootstrap/checkout.mjs'
 
 /** The root project, and those that need other compiler options. */
-const ALL_PROJECTS = ['.', 'packages/admin/page', 'apps/demo/page', 'examples/rooms']
+const ALL_PROJECTS = ['.', 'packages/operations/admin/page', 'apps/demo/page', 'examples/rooms']
 
 const folders = process.argv.length > 2 ? process.argv.slice(2) : ALL_PROJECTS
 const unknown = folders.find((folder) => !existsSync(resolve(root, folder, 'tsconfig.json')))

@@ -1,18 +1,16 @@
 // The published packages of a checkout.
 
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { packageFolders } from '../bootstrap/package-folders.mjs'
 
 /** The packages of a checkout that are published, with their folders, and without the exports for the workspace. */
 export function published(root) {
-  return ['packages', 'apps'].flatMap((parent) =>
-    readdirSync(join(root, parent))
-      .map((name) => join(root, parent, name))
-      .filter((folder) => existsSync(join(folder, 'package.json')))
-      .map((folder) => ({ folder, ...JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) }))
-      .filter((each) => !each.private)
-      .map((manifest) => ({ ...manifest, exports: withoutPatterns(manifest.exports) })),
-  )
+  return packageFolders(root)
+    .map((folder) => join(root, folder))
+    .map((folder) => ({ folder, ...JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) }))
+    .filter((each) => !each.private)
+    .map((manifest) => ({ ...manifest, exports: withoutPatterns(manifest.exports) }))
 }
 
 const withoutPatterns = (exports) => Object.fromEntries(Object.entries(exports).filter(([path]) => !path.includes('*')))

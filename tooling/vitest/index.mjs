@@ -31,17 +31,15 @@ export const shared = {
 }
 
 /**
- * Options that make workers import the sources with Node's own loader. Vitest's module runner transforms them again in
+ * Options that make workers import the sources with Node.js's type stripping. Vitest's module runner transforms them again in
  * every run, and turns each use of an import into a getter call, which makes codecs and simulations much slower.
  */
 export const nativeSources = {
-  setupFiles: [fileURLToPath(new URL('register-hooks.mjs', import.meta.url))],
   server: {
     deps: {
       external: [
-        /\/(packages\/[^/]+|apps\/[^/]+|simulations\/random)\/src\//,
+        /\/(packages\/(?:[^/]+\/)?[^/]+|apps\/[^/]+|simulations\/random)\/src\//,
         /\/tests\/kit\/simulation\//,
-        /\/register-hooks\.mjs$/,
         /\/interop\/bin\//,
       ],
     },

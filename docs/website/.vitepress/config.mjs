@@ -1,7 +1,9 @@
 // The site is built from the unmodified Markdown files, so it matches what the repository shows.
+
 import { existsSync } from 'node:fs'
-import { dirname, join, relative } from 'node:path'
+import { dirname, join, posix, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { packageFolders } from '@hearsay/bootstrap/package-folders.mjs'
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..')
 /**
@@ -62,34 +64,13 @@ const reference = [
   page('All reference pages', 'reference/'),
   { text: 'API reference', link: '/api/', target: '_blank' },
 ]
-const packages = [
-  ['apps', 'node'],
-  ['packages', 'socket.io-adapter'],
-  ['packages', 'sharding'],
-  ['packages', 'lease'],
-  ['packages', 'etcd'],
-  ['packages', 'admin'],
-  ['apps', 'daemon'],
-  ['packages', 'config'],
-  ['packages', 'cli'],
-  ['packages', 'membership'],
-  ['packages', 'kv'],
-  ['packages', 'ring'],
-  ['packages', 'ring-stores'],
-  ['packages', 'messaging'],
-  ['packages', 'discovery'],
-  ['packages', 'persistence'],
-  ['packages', 'serf'],
-  ['packages', 'transport'],
-  ['packages', 'wire'],
-  ['packages', 'encoding'],
-  ['packages', 'runtime'],
-  ['packages', 'simulator'],
-].map(([place, name]) => page(`@hearsay/${name}`, `${place}/${name}`))
+const packages = packageFolders(root).flatMap((folder) =>
+  folder === 'apps/demo' ? [] : page(`@hearsay/${posix.basename(folder)}`, folder),
+)
 
 /** The site route of a repository file, or `undefined` if the file is not a page. */
 function route(file) {
-  const readme = /^(packages|apps|examples)\/([^/]+)(\/README\.md)?$/.exec(file)
+  const readme = /^(packages(?:\/(?:extensions|operations|support))?|apps|examples)\/([^/]+)(\/README\.md)?$/.exec(file)
   if (readme) return `/${readme[1]}/${readme[2]}`
   const name = /^docs\/(?!contributing\/)(.+)\.md$/.exec(file)?.[1]
   return name && `/${name.replace(/(^|\/)README$/, '$1index')}`

@@ -1,9 +1,10 @@
 // Measures the packed size and the import time of each published package.
 
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
+import { published } from '@hearsay/release/published.mjs'
 import { median } from './statistics.mjs'
 
 const root = join(import.meta.dirname, '..', '..', '..')
@@ -18,7 +19,7 @@ export function measurePackages() {
   run('turbo', ['run', 'build', '--output-logs=errors-only'], root)
   const scratch = mkdtempSync(join(tmpdir(), 'hearsay-packed-'))
   try {
-    return published().map(({ name, folder }) => ({
+    return published(root).map(({ name, folder }) => ({
       name,
       packedBytes: packedBytes(folder, join(scratch, name.replace('/', '-'))),
       importMs: median(Array.from({ length: PROCESSES }, () => importMs(name, folder))),
@@ -27,13 +28,6 @@ export function measurePackages() {
     rmSync(scratch, { recursive: true, force: true })
   }
 }
-
-const published = () =>
-  ['packages', 'apps']
-    .flatMap((parent) => readdirSync(join(root, parent)).map((name) => join(root, parent, name)))
-    .filter((folder) => existsSync(join(folder, 'package.json')))
-    .map((folder) => ({ folder, ...JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) }))
-    .filter((each) => !each.private)
 
 function packedBytes(folder, destination) {
   run('pnpm', ['pack', '--pack-destination', destination], folder)

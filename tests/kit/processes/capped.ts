@@ -6,11 +6,9 @@ const HEAP_MEBIBYTES = 256
 /** Far above what any input needs on a busy machine, and far below what an unbounded traversal takes. */
 const TIMEOUT_MS = 50_000
 
-const hooks = '@hearsay/vitest-config/register-hooks'
-
 /** Runs the ES module `source`, which imports packages from `folder`, and returns the JSON that it prints. */
 export async function runCapped(folder: string, source: string): Promise<unknown> {
-  const flags = [`--max-old-space-size=${HEAP_MEBIBYTES}`, '--conditions=@hearsay/source', `--import=${hooks}`]
+  const flags = [`--max-old-space-size=${HEAP_MEBIBYTES}`, '--conditions=@hearsay/source']
   const { stdout } = await promisify(execFile)(process.execPath, [...flags, '--input-type=module', '-e', source], {
     cwd: folder,
     timeout: TIMEOUT_MS,

@@ -6,8 +6,10 @@ import { defineConfig } from 'vitest/config'
 export default defineConfig({
   ...shared,
   test: {
-    projects: ['tests/programs/browser/demo', 'packages/admin/browser', 'examples/socket.io-chat/browser'].map(
-      (folder) => join(root, folder),
-    ),
+    projects: [
+      'tests/programs/browser/demo',
+      'packages/operations/admin/browser',
+      'examples/socket.io-chat/browser',
+    ].map((folder) => join(root, folder)),
   },
 })

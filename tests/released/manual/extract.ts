@@ -2,9 +2,11 @@
  * Copies the manual and the examples of the release to a folder in which `@hearsay/...` resolves to the current
  * sources.
  */
+
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
+import { libraryFolders } from '@hearsay/bootstrap/package-folders.mjs'
 import { COMMITS, checkoutRoot, git, RELEASE } from '@hearsay/test-kit/releases.ts'
 import { BREAKS } from '../breaks.ts'
 
@@ -69,7 +71,7 @@ function linkPackages(): void {
     symlinkSync(realpathSync(join(root, target)), path, 'junction')
   }
   link('apps/node', FOLDER, '@hearsay/node')
-  for (const name of readdirSync(join(root, 'packages'))) link(`packages/${name}`, FOLDER, `@hearsay/${name}`)
+  for (const folder of libraryFolders(root)) link(folder, FOLDER, `@hearsay/${basename(folder)}`)
   for (const [owner, names] of Object.entries(THIRD_PARTY))
     for (const name of names) link(`${owner}/node_modules/${name}`, FOLDER, name)
   // The tests of the examples start tsup by its path.

@@ -5,6 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import ts from 'typescript'
 import { root } from '../../bootstrap/checkout.mjs'
+import { packageFolders } from '../../bootstrap/package-folders.mjs'
 import { declared } from '../public-api.mjs'
 import { sentencesOf } from '../sentences.mjs'
 import { aligned } from '../table.mjs'
@@ -89,14 +90,12 @@ export function errorsPage({ checker, exports }, problems) {
 }
 
 function readSources() {
-  return ['packages', 'apps'].flatMap((parent) =>
-    readdirSync(join(root, parent)).flatMap((name) => {
-      const folder = join(root, parent, name, 'src')
-      return readdirSync(folder, { recursive: true, encoding: 'utf8' })
-        .filter((file) => file.endsWith('.ts') && !file.endsWith('warning-codes.ts'))
-        .map((file) => readFileSync(join(folder, file), 'utf8'))
-    }),
-  )
+  return packageFolders(root).flatMap((name) => {
+    const folder = join(root, name, 'src')
+    return readdirSync(folder, { recursive: true, encoding: 'utf8' })
+      .filter((file) => file.endsWith('.ts') && !file.endsWith('warning-codes.ts'))
+      .map((file) => readFileSync(join(folder, file), 'utf8'))
+  })
 }
 
 function table(codes) {

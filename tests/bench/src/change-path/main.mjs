@@ -3,22 +3,14 @@
 import { execFileSync } from 'node:child_process'
 import { realpathSync } from 'node:fs'
 import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { aligned } from '../table.mjs'
 
 const root = join(import.meta.dirname, '..', '..', '..', '..')
-const hooks = pathToFileURL(join(root, 'tooling/vitest/register-hooks.mjs')).href
 const TIMEOUT_MS = 120_000
 
 /** Prints the counts by package, or with `json` the names of the functions by file. */
 export function changePath({ checkout = root, json }) {
-  const args = [
-    '--conditions=@hearsay/source',
-    '--import',
-    hooks,
-    join(import.meta.dirname, 'trace.mjs'),
-    realpathSync(checkout),
-  ]
+  const args = ['--conditions=@hearsay/source', join(import.meta.dirname, 'trace.mjs'), realpathSync(checkout)]
   const files = Object.entries(JSON.parse(execFileSync(process.execPath, args, { timeout: TIMEOUT_MS }))).sort()
   if (json) for (const [file, functions] of files) console.log(JSON.stringify({ file, functions }))
   else console.log(aligned(linesOf(files), (column) => column > 0).join('\n'))

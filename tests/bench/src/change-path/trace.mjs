@@ -23,7 +23,7 @@ async function takeCalled() {
   const { result } = await session.post('Profiler.takePreciseCoverage')
   return result.flatMap(({ url, functions }) => {
     const file = url.slice(root.length)
-    if (!url.startsWith(root) || !/^(apps|packages)\/[^/]+\/src\//.test(file)) return []
+    if (!url.startsWith(root) || !/^(apps|packages)\/.+\/src\//.test(file)) return []
     return functions
       .filter(({ ranges }) => ranges[0].count > 0)
       .map(({ functionName, ranges }) => ({ id: `${file}:${ranges[0].startOffset}`, file, name: functionName }))

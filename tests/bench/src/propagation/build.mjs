@@ -1,12 +1,11 @@
 // Builds the programs of the propagation benchmark.
 
-import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { libraryFolders } from '@hearsay/bootstrap/package-folders.mjs'
 import { RELEASE } from '@hearsay/release/releases.mjs'
 import { dskitMemberlist } from '@hearsay/test-kit/go/dskit-memberlist.mjs'
 import { go } from '@hearsay/test-kit/go/go-library.mjs'
+import { git, packagesAt } from '@hearsay/test-kit/releases.ts'
 import { bundle } from '../messaging/build.mjs'
 
 const bench = join(import.meta.dirname, '..', '..')
@@ -32,23 +31,14 @@ export const buildReleasedMember = () =>
 /** Bundles with the packages of `commit`, or of the working tree if that is `undefined`. */
 export async function bundleAt(commit, options) {
   if (commit === undefined) return bundle(options)
-  const scratch = mkdtempSync(join(tmpdir(), 'hearsay-bench-'))
-  try {
-    const packages = join(scratch, 'node_modules', '@hearsay')
-    mkdirSync(packages, { recursive: true })
-    for (const tree of [['--prefix=node/', `${commit}:apps/node`], [`${commit}:packages`]])
-      execFileSync('tar', ['-x', '-C', packages], { input: git('archive', ...tree) })
-    await bundle({
-      ...options,
-      // An alias is resolved from the working directory, even one that maps a name to itself.
-      absWorkingDir: scratch,
-      alias: { '@hearsay/node': '@hearsay/node', '@hearsay/sharding': '@hearsay/sharding' },
-      // Third-party dependencies are those installed now.
-      nodePaths: readdirSync(join(root, 'packages')).map((name) => join(root, 'packages', name, 'node_modules')),
-    })
-  } finally {
-    rmSync(scratch, { recursive: true, force: true })
-  }
+  await bundle({
+    ...options,
+    // An alias is resolved from the working directory, even one that maps a name to itself.
+    absWorkingDir: packagesAt(String(git('rev-parse', commit)).trim()),
+    alias: { '@hearsay/node': '@hearsay/node', '@hearsay/sharding': '@hearsay/sharding' },
+    // Third-party dependencies are those installed now.
+    nodePaths: libraryFolders(root).map((folder) => join(root, folder, 'node_modules')),
+  })
 }
 
 /** Builds the interop suite's dskit peer, whose go.mod pins the version. Returns the command of a member. */
@@ -67,5 +57,3 @@ export function resolveCommit(ref) {
     throw new Error(`--commit: ${ref} is not a commit of this repository`, { cause: error })
   }
 }
-
-const git = (...args) => execFileSync('git', args, { cwd: root, maxBuffer: 256 * 1024 * 1024 })

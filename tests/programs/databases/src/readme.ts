@@ -1,7 +1,7 @@
 /** Runs the samples of the package's README that need a server. */
 import { readFileSync } from 'node:fs'
 
-const readme = readFileSync(new URL('../../../../packages/lease/README.md', import.meta.url), 'utf8')
+const readme = readFileSync(new URL('../../../../packages/extensions/lease/README.md', import.meta.url), 'utf8')
 
 /** Returns the README section under a heading. */
 export function sectionOf(heading: string): string {

@@ -19,7 +19,9 @@ async function bundle(version: Version): Promise<string> {
     outfile,
     plugins: version === 'today' ? [] : [resolveOursIn(packagesAt(COMMITS[version]))],
     // The third-party dependencies of the released packages.
-    nodePaths: ['kv', 'socket.io-adapter'].map((name) => join(checkoutRoot(), 'packages', name, 'node_modules')),
+    nodePaths: ['kv', 'extensions/socket.io-adapter'].map((name) =>
+      join(checkoutRoot(), 'packages', name, 'node_modules'),
+    ),
     bundle: true,
     platform: 'node',
     format: 'esm',

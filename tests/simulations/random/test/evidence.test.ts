@@ -84,7 +84,9 @@ describe('the source list that identifies a run', () => {
     const packages = text.flatMap((each) =>
       Array.from(each.matchAll(/from '@hearsay\/(?!test-kit)(\w+)/g), ([, name]) => name),
     )
-    expect(sourcesOf(id)).toEqual(expect.arrayContaining(packages.map((name) => `packages/${name}/src`)))
+    expect(sourcesOf(id)).toEqual(
+      expect.arrayContaining(packages.map((name) => expect.stringMatching(`^packages/(.+/)?${name}/src$`))),
+    )
   })
 })
 

@@ -4,7 +4,7 @@ import { subjectOf, subjects } from './subjects.ts'
 
 /** Sources that affect the runs of experiments, excluding statistics, checks and reports. */
 const machinery = [
-  ...['encoding', 'wire', 'transport', 'membership', 'simulator'].map((name) => `packages/${name}/src`),
+  ...['support/encoding', 'wire', 'transport', 'membership', 'support/simulator'].map((name) => `packages/${name}/src`),
   'tests/simulations/random/src/profiles',
   ...[...subjects.values()].map((subject) => `tests/simulations/random/src/${subject}`),
   ':(exclude,glob)tests/simulations/random/src/*/command.ts',

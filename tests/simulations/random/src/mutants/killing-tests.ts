@@ -1,8 +1,10 @@
 /** Checks that each mutant fails an assertion of a Vitest test that the unmodified code passes. */
+
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { checkoutRoot } from '@hearsay/test-kit/releases.ts'
 import type { JsonAssertionResult, JsonTestResults } from 'vitest/node'
 import type { Tally } from '../command-line/tally.ts'
@@ -45,19 +47,25 @@ export function runKillingTests(
   }
 }
 
+/** Returns a module that makes Node.js load the mutated source in place of its file. */
+const hookFor = (mutation: Mutation): string => `import { registerHooks } from 'node:module'
+const mutated = { format: 'module-typescript', source: ${JSON.stringify(activated(mutation))}, shortCircuit: true }
+const target = ${JSON.stringify(pathToFileURL(mutation.file.path))}
+registerHooks({ load: (url, context, next) => (url === target ? mutated : next(url, context)) })`
+
 /** Returns Vitest's report, or `undefined` if it did not finish. */
 function runVitest(tests: readonly KillingTest[], mutation?: Mutation): JsonTestResults | undefined {
   const root = checkoutRoot()
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-mutant-'))
-  const [report, replacement] = [join(folder, 'report.json'), join(folder, 'mutant.ts')]
+  const [report, hook] = [join(folder, 'report.json'), join(folder, 'mutant.mjs')]
   try {
-    if (mutation) writeFileSync(replacement, activated(mutation))
+    if (mutation) writeFileSync(hook, hookFor(mutation))
     const env = {
       ...process.env,
       HEARSAY_TEST_SEED: '1',
       // The gate must not record the failures that mutants cause.
       HEARSAY_GATE_REPORTS: undefined,
-      HEARSAY_REPLACED_SOURCES: JSON.stringify(mutation ? { [mutation.file.path]: replacement } : {}),
+      ...(mutation && { NODE_OPTIONS: `--import=${pathToFileURL(hook)}` }),
     }
     const titles = tests.map(({ title }) => title.replaceAll(/\W/g, '\\$&')).join('|')
     const selection = ['--project=unit', '--project=simulations', '-t', titles, ...tests.map(({ file }) => file)]

@@ -3,8 +3,10 @@
  * a mutant changes, at its end or on the line above. The target is located by syntax, so the line may be edited and
  * moved.
  */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { libraryFolders } from '@hearsay/bootstrap/package-folders.mjs'
 import { checkoutRoot } from '@hearsay/test-kit/releases.ts'
 import ts from 'typescript'
 
@@ -58,11 +60,8 @@ export const markedFiles = (folder: string): readonly MarkedFile[] =>
 
 /** All marked files of the packages. */
 export function markedSources(): readonly MarkedFile[] {
-  const packages = join(checkoutRoot(), 'packages')
-  return readdirSync(packages)
-    .map((name) => join(packages, name, 'src'))
-    .filter(existsSync)
-    .flatMap(markedFiles)
+  const root = checkoutRoot()
+  return libraryFolders(root).flatMap((folder) => markedFiles(join(root, folder, 'src')))
 }
 
 /** A mutant's replacement for one whole expression or statement. */

@@ -1,0 +1,6 @@
+export { type EventBuffer, EventStream, type EventStreamOptions } from './async/events.ts'
+export { type Logger, type ProblemFields, type ProblemLogger, ThrottledLogger } from './logging/logger.ts'
+export type { WarningCode } from './logging/warning-codes.ts'
+export type { ComposedMember } from './member/composed-member.ts'
+export type { Disarm, System } from './time/system.ts'
+export type { Given, OptionProblem, Some } from './validation/options.ts'
