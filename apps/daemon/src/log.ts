@@ -101,7 +101,7 @@ function json(value: unknown): string {
     return escapeControls(
       JSON.stringify(value, (_, inner: unknown) => {
         if (inner instanceof Error) return inner.message
-        if (inner instanceof Uint8Array) return Buffer.from(inner).toString('base64')
+        if (inner instanceof Uint8Array) return inner.toBase64()
         return typeof inner === 'bigint' ? String(inner) : inner
       }),
     )

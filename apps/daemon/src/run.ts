@@ -43,7 +43,7 @@ export async function run(flags: readonly string[], asJson: boolean, io: MainIo)
   }
   const showUserEvent = ({ name, payload }: UserEvent) => {
     const text = printable(`${name}  ${new TextDecoder().decode(payload)}`)
-    const event = { event: 'user', name, payload: Buffer.from(payload).toString('base64') }
+    const event = { event: 'user', name, payload: payload.toBase64() }
     show(event, `${timestamp()}  ${'user'.padEnd(8)}  ${text}`)
   }
   const start = async (signal: AbortSignal) => {

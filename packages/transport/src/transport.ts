@@ -353,8 +353,7 @@ export class DialBudget {
    * apply to the wait.
    */
   async within<T>(to: Address, options: DialOptions, dial: () => Promise<T>): Promise<T> {
-    const peer = this.#peers.get(to) ?? { inFlight: 0, waiting: new Set() }
-    this.#peers.set(to, peer)
+    const peer = this.#peers.getOrInsertComputed(to, () => ({ inFlight: 0, waiting: new Set() }))
     if (peer.inFlight < MAX_DIALS_PER_PEER) peer.inFlight++
     else await this.#waitForSlot(to, options, peer.waiting)
     try {

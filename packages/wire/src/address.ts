@@ -18,7 +18,7 @@ export function formatAddress(ip: Uint8Array, port: number): string {
   const canonical = canonicalIp(ip)
   if (canonical.length === 4) return `${canonical[0]}.${canonical[1]}.${canonical[2]}.${canonical[3]}:${port}`
   if (canonical.length === 16) return `${formatIpv6(canonical)}:${port}`
-  return `?${[...canonical].map((byte) => byte.toString(16).padStart(2, '0')).join('')}:${port}`
+  return `?${canonical.toHex()}:${port}`
 }
 
 /**

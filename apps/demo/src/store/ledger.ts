@@ -66,8 +66,11 @@ export class Ledger {
   }
 
   #recordOf(key: string): KeyRecord {
-    const record = this.#records.get(key) ?? { acknowledged: [], foundCount: 0, lostCount: 0, isUnreadable: false }
-    this.#records.set(key, record)
-    return record
+    return this.#records.getOrInsertComputed(key, () => ({
+      acknowledged: [],
+      foundCount: 0,
+      lostCount: 0,
+      isUnreadable: false,
+    }))
   }
 }

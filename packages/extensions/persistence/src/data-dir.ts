@@ -203,8 +203,10 @@ export class DataDir {
   /** Returns a value for the `tokenStore` option of a `Ring`. `MemberRings` uses it by default. */
   tokenStore(ringKey: string, instanceId: string): TokenStore {
     const path = join(this.#path, 'tokens', fileName(ringKey), `${fileName(instanceId)}.json`)
-    const file = this.#tokens.get(path) ?? new TokensFile(path, instanceId, this.#logger, this.#disk, true)
-    this.#tokens.set(path, file)
+    const file = this.#tokens.getOrInsertComputed(
+      path,
+      () => new TokensFile(path, instanceId, this.#logger, this.#disk, true),
+    )
     const recordPath = join(this.#path, 'replicas', fileName(ringKey), `${fileName(instanceId)}.json`)
     file.record ??= new RecordFile(this.#disk, recordPath)
     if (this.#takeover) for (const { kept } of [file, file.record]) kept.abandon()

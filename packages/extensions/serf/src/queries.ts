@@ -74,7 +74,7 @@ export function readKeyRequest(name: string, payload: Uint8Array): KeyRequest | 
 }
 
 export function encodeKeyAnswer({ problem = '', keys = [] }: KeyAnswer): Uint8Array {
-  const shown = keys.slice(0, MAX_ANSWERED_KEYS).map((key) => btoa(String.fromCharCode(...key)))
+  const shown = keys.slice(0, MAX_ANSWERED_KEYS).map((key) => key.toBase64())
   const missing = keys.length > shown.length
   const message = missing
     ? `truncated key list response, showing first ${shown.length} of ${keys.length} keys`

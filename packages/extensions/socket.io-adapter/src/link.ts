@@ -20,11 +20,8 @@ export interface Link {
 const links = processWide('socket.io-adapter.links', () => new WeakMap<object, Map<string, Link>>())
 
 export function linkOf(node: ClusterNode, key: string): Link {
-  const ofNode = links.get(node) ?? new Map<string, Link>()
-  links.set(node, ofNode)
-  const link = ofNode.get(key) ?? createLink(node, `socket.io/${key}`)
-  ofNode.set(key, link)
-  return link
+  const ofNode = links.getOrInsertComputed(node, () => new Map<string, Link>())
+  return ofNode.getOrInsertComputed(key, () => createLink(node, `socket.io/${key}`))
 }
 
 function createLink(node: ClusterNode, prefix: string): Link {

@@ -323,7 +323,6 @@ export class ForeignEntries {
   }
 
   #originsOf(key: string): EntryOrigins {
-    if (!this.#origins.has(key)) this.#origins.set(key, new EntryOrigins())
-    return this.#origins.get(key)!
+    return this.#origins.getOrInsertComputed(key, () => new EntryOrigins())
   }
 }

@@ -207,7 +207,7 @@ export class PublishedState {
     if (!fullKey.startsWith(PUBLISHED_PREFIX)) return
     const key = fullKey.slice(PUBLISHED_PREFIX.length)
     for (const stream of this.#streams.of(key)) stream.push()
-    if (!this.#goneSince.has(key)) this.#goneSince.set(key, new Map())
+    this.#goneSince.getOrInsertComputed(key, () => new Map())
     if (!this.#isSweeping) void this.#sweepRegularly()
     void this.#repair(key)
   }

@@ -128,12 +128,7 @@ export class BucketDigests {
 
   /** The sums of a value type, right after an {@link update}. The array is borrowed. */
   of(codecId: string): BucketSums {
-    let sums = this.#sums.get(codecId)
-    if (sums === undefined) {
-      sums = new Float64Array(BUCKETS)
-      this.#sums.set(codecId, sums)
-    }
-    return sums
+    return this.#sums.getOrInsertComputed(codecId, () => new Float64Array(BUCKETS))
   }
 
   #dequeue(entry: Entry): void {

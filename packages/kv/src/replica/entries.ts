@@ -374,7 +374,7 @@ export class EntryTable {
     entry.sentBytes = isEncoded ? LENGTH_BYTES + entry.encoded.length : (bytesBefore || LENGTH_BYTES) + addedBytes
     this.totalBytes += entry.sentBytes - bytesBefore
     if (isEncoded) this.unencoded.delete(key)
-    else if (!this.unencoded.has(key)) this.unencoded.set(key, bytesBefore)
+    else this.unencoded.getOrInsert(key, bytesBefore)
   }
 
   remove(key: string): void {

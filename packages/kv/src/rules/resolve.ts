@@ -12,12 +12,7 @@ const resolved = new WeakMap<AnyValueType, TypeRules>()
 
 /** Returns the rules of a type. They are resolved by the first call, when the type is declared. */
 export function rulesOf(type: AnyValueType): TypeRules {
-  let rules = resolved.get(type)
-  if (rules === undefined) {
-    rules = resolve(type)
-    resolved.set(type, rules)
-  }
-  return rules
+  return resolved.getOrInsertComputed(type, () => resolve(type))
 }
 
 /**

@@ -354,9 +354,9 @@ export class Receiver {
     const arrivals = this.#arrivals
     this.#arrivals = { waitingCount: 0, whenMerged: undefined }
     this.#awaited.push(arrivals)
-    return new Promise((resolve) => {
-      arrivals.whenMerged = resolve
-    })
+    const { promise, resolve } = Promise.withResolvers<void>()
+    arrivals.whenMerged = resolve
+    return promise
   }
 
   /** Discards all queued input. */

@@ -8,9 +8,8 @@ export class WatcherIndex<Watcher> {
   /** Returns a function that removes the watcher. */
   add(name: string, isPrefix: boolean, watcher: Watcher): () => void {
     const length = isPrefix ? name.length : Number.POSITIVE_INFINITY
-    const byName = this.#byLength.get(length) ?? new Map<string, Set<Watcher>>()
-    const watchers = byName.get(name) ?? new Set<Watcher>()
-    this.#byLength.set(length, byName.set(name, watchers.add(watcher)))
+    const byName = this.#byLength.getOrInsertComputed(length, () => new Map())
+    const watchers = byName.getOrInsertComputed(name, () => new Set()).add(watcher)
     this.all.add(watcher)
     return () => {
       if (!this.all.delete(watcher)) return

@@ -175,14 +175,14 @@ export class Sync {
     const oldNames = new Map<string, Set<string>>()
     let sizeBytes = 0
     const add = (key: string, pair: EncodedPair | undefined): void => {
-      if (pair && !pairs.get(key)?.push(pair)) pairs.set(key, [pair])
+      if (pair) pairs.getOrInsert(key, []).push(pair)
       sizeBytes += pair?.length ?? 0
     }
     for (const { key, names, payload, atMs } of writes) {
       if (atMs > recentFrom) add(key, payload)
       else {
-        if (!oldNames.has(key)) oldNames.set(key, new Set())
-        for (const name of names) oldNames.get(key)!.add(name)
+        const old = oldNames.getOrInsertComputed(key, () => new Set())
+        for (const name of names) old.add(name)
       }
     }
     if ([...oldNames.values()].reduce((sum, { size }) => sum + (size || 1), 0) > MAX_RESENT_NAMES) return undefined

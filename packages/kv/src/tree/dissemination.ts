@@ -377,8 +377,7 @@ export class Dissemination {
 
   #sendRequests(requests: readonly ConfirmationRequest[]): void {
     const byMember = new Map<string, ConfirmationRequest[]>()
-    for (const request of requests)
-      if (!byMember.get(request.member)?.push(request)) byMember.set(request.member, [request])
+    for (const request of requests) byMember.getOrInsert(request.member, []).push(request)
     for (const [member, own] of byMember)
       for (const { changes, pairs, positions } of packBatches(own, this.#options.system.wallNow())) {
         const onReceipt = settling(

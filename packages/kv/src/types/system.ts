@@ -51,7 +51,7 @@ export function sleep(system: KvSystem, delayMs: number, signals: readonly Abort
 }
 
 /** Returns a random, unique writer name, for a store without the `writer` option. */
-export const randomName = (): string => Buffer.from(crypto.getRandomValues(new Uint8Array(8))).toString('hex')
+export const randomName = (): string => crypto.getRandomValues(new Uint8Array(8)).toHex()
 
 /** Returns a uniform random integer in [0, `bound`). */
 export const randomBelow = (bound: number, random: () => number = Math.random): number => Math.floor(random() * bound)

@@ -156,11 +156,7 @@ export class ChunkedMap<V extends object> {
     for (let first = 0; first < this.#slotCount; first += CHUNK_SIZE) {
       const chunk = this.#chunkOf(first)
       if (chunk === emptyNode) continue
-      let result = known.get(chunk)
-      if (result === undefined) {
-        result = compute(this.#entriesOf(chunk, first))
-        known.set(chunk, result)
-      }
+      const result = known.getOrInsertComputed(chunk, () => compute(this.#entriesOf(chunk, first)))
       yield result
     }
   }

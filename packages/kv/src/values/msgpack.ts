@@ -98,7 +98,7 @@ export function withSortedProperties(value: PlainValue): PlainValue {
 export function toJsonValue(value: PlainValue): unknown {
   if (typeof value === 'bigint' || (typeof value === 'number' && !Number.isFinite(value))) return value.toString()
   if (typeof value !== 'object' || value === null) return value
-  if (value instanceof Uint8Array) return Buffer.from(value).toString('base64')
+  if (value instanceof Uint8Array) return value.toBase64()
   if (value instanceof Date) return value.toISOString()
   if (Array.isArray(value)) return value.map(toJsonValue)
   return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, toJsonValue(item ?? null)]))

@@ -219,7 +219,7 @@ class LongestWaiting {
   keep(members: readonly PeerIndex[]): void {
     const kept = new Set(members)
     for (const member of this.#probes.keys()) if (!kept.has(member)) this.#probes.delete(member)
-    for (const member of members) if (!this.#probes.has(member)) this.#probes.set(member, this.#count)
+    for (const member of members) this.#probes.getOrInsert(member, this.#count)
   }
 
   probed(member: PeerIndex): void {

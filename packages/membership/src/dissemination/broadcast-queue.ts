@@ -460,11 +460,7 @@ export class Supersession {
 
   add(item: QueuedItem): void {
     const [first] = item.names
-    let ofKey = this.#byKey.get(item.key)
-    if (ofKey === undefined) {
-      ofKey = new Map()
-      this.#byKey.set(item.key, ofKey)
-    }
+    const ofKey = this.#byKey.getOrInsertComputed(item.key, () => new Map())
     const there = ofKey.get(first)
     if (there === undefined) ofKey.set(first, item)
     else if (there instanceof Set) there.add(item)

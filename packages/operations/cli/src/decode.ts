@@ -117,7 +117,7 @@ const toJson = ({ entries, ...dump }: Dump) => ({
   ...dump,
   entries: entries.map(({ bytes, ...entry }) => {
     if (bytes === undefined) return entry
-    const hex = Buffer.from(bytes.subarray(0, MAX_JSON_BYTES)).toString('hex')
+    const hex = bytes.subarray(0, MAX_JSON_BYTES).toHex()
     return bytes.length > MAX_JSON_BYTES
       ? { ...entry, hex, hiddenBytes: bytes.length - MAX_JSON_BYTES }
       : { ...entry, hex }

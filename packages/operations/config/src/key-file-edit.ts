@@ -28,7 +28,7 @@ export function withKeys(content: Buffer, keys: readonly Uint8Array[]): Buffer {
 
   const keyOf = ({ text }: Line): Buffer => Buffer.from(keyTextOf(text), 'base64')
   const keyLines = keys.map((key) => lines.find((line) => keyOf(line).equals(key)))
-  const pending = keys.map((key, index) => keyLines[index]?.text ?? Buffer.from(key).toString('base64'))
+  const pending = keys.map((key, index) => keyLines[index]?.text ?? key.toBase64())
   const kept = lines.map((line) => {
     if (keyLines.includes(line)) return pending.shift() + line.end
     if (keyTextOf(line.text) === '') return line.text + line.end

@@ -41,7 +41,7 @@ export function mergeKeys(...lists: readonly (readonly Uint8Array[])[]): {
   readonly keys: readonly Uint8Array[]
   readonly problem?: string
 } {
-  const keys = [...new Map(lists.flat().map((key) => [Buffer.from(key).toString('base64'), key])).values()]
+  const keys = [...new Map(lists.flat().map((key) => [key.toBase64(), key])).values()]
   return keys.length > MAX_KEYS ? { keys: [], problem: `${keys.length} keys; the limit is ${MAX_KEYS}` } : { keys }
 }
 

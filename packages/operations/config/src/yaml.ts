@@ -103,7 +103,7 @@ function* parseYaml(text: string, isSkipped: Skipping['isSkipped'] | undefined):
   }
   const check: Skipping['check'] = (tokens, offset) => {
     const [part] = compose(tokens)
-    if (!skippedKeys.has(offset)) skippedKeys.set(offset, new Set())
+    skippedKeys.getOrInsertComputed(offset, () => new Set())
     broken = syntaxErrorOf(part)
     if (part && problems.length === 0) inspect(part)
     return broken === undefined
@@ -137,8 +137,7 @@ function* parseYaml(text: string, isSkipped: Skipping['isSkipped'] | undefined):
   const values = new Map<unknown, Value>()
   function read(node: unknown): Value {
     const target = followed(node)
-    if (!values.has(target)) values.set(target, valueOfNode(target))
-    return values.get(target)!
+    return values.getOrInsertComputed(target, () => valueOfNode(target))
   }
   function valueOfNode(target: unknown): Value {
     if (isMap(target)) return { kind: 'block', entries: () => entriesOf(target, new Set()) }
@@ -180,7 +179,7 @@ function* parseYaml(text: string, isSkipped: Skipping['isSkipped'] | undefined):
     }
     for (const other of others)
       if (isMap(other) && !merged.has(other))
-        for (const entry of entriesOf(other, merged)) if (!entries.has(entry.key)) entries.set(entry.key, entry)
+        for (const entry of entriesOf(other, merged)) entries.getOrInsert(entry.key, entry)
     return [...entries.values()]
   }
 

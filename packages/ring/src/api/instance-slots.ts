@@ -26,9 +26,7 @@ export class InstanceSlots {
   }
 
   of(id: string): InstanceSlot {
-    const slot = this.#byId.get(id) ?? { leaves: 0 }
-    this.#byId.set(id, slot)
-    return slot
+    return this.#byId.getOrInsertComputed(id, () => ({ leaves: 0 }))
   }
 }
 

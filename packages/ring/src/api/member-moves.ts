@@ -65,8 +65,7 @@ export class MemberMoves {
   }
 
   of(key: string): RingMoves {
-    if (!this.#rings.has(key)) this.#rings.set(key, new RingMoves(key, this.#hostOf(key)))
-    return this.#rings.get(key)!
+    return this.#rings.getOrInsertComputed(key, () => new RingMoves(key, this.#hostOf(key)))
   }
 
   #hostOf(key: string): MovesHost {

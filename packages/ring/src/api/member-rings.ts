@@ -312,11 +312,10 @@ export class MemberRings {
     if (extra !== undefined && typeof extra !== 'number')
       throw invalidCall('partitionRing()', 'takes only a key: pass options to own()')
     const { memberlist, logger, system } = this.#options
-    const known =
-      this.#partitionRings.get(key) ??
-      new PartitionRing({ key, store: this.#store, logger, system, shutdown: memberlist.shutdown })
-    this.#partitionRings.set(key, known)
-    return known
+    return this.#partitionRings.getOrInsertComputed(
+      key,
+      () => new PartitionRing({ key, store: this.#store, logger, system, shutdown: memberlist.shutdown }),
+    )
   }
 
   /** Leaves every ring, and then throws the first error. */

@@ -41,9 +41,7 @@ export class RingCache {
 
   /** Returns the registrations that the rings of a key share. */
   slotsOf(key: string): InstanceSlots {
-    const slots = this.#slots.get(key) ?? new InstanceSlots()
-    this.#slots.set(key, slots)
-    return slots
+    return this.#slots.getOrInsertComputed(key, () => new InstanceSlots())
   }
 
   all(): readonly Ring[] {

@@ -69,9 +69,7 @@ export function recordCodec<const F extends Fields>(fields: F): RecordCodec<Prot
           reader.skip()
           unknown.push(reader.raw())
         } else if (field.kind === 'tokens') {
-          const list = tokens.get(field.name) ?? new RepeatedUint32()
-          list.read(reader)
-          tokens.set(field.name, list)
+          tokens.getOrInsertComputed(field.name, () => new RepeatedUint32()).read(reader)
         } else found[field.name] = field.kind === 'int64' ? reader.integer() : reader[field.kind]()
       }
       for (const [name, list] of tokens) found[name] = tokenList(list.finish())

@@ -105,7 +105,7 @@ function replicasAt(topology: Topology, key: number, rules: PlacementRules): str
   const limit = Math.min(rules.replicationFactor, topology.cached(rules.zoneAwareness ? countZoneGroups : countOwners))
   for (let step = 0; step < owners.length && found.size < limit; step++) {
     const owner = owners[(first + step) % owners.length]!
-    if (!found.has(groupOf(owner))) found.set(groupOf(owner), names[owner]!)
+    found.getOrInsertComputed(groupOf(owner), () => names[owner]!)
   }
   return [...found.values()]
 }

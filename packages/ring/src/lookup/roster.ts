@@ -128,8 +128,7 @@ export class Roster {
    */
   sharedPlans(): SharedPlan[] {
     const { plans } = this.#moment.routing
-    if (!plans.has(this.topology)) plans.set(this.topology, [])
-    return plans.get(this.topology)!
+    return plans.getOrInsert(this.topology, [])
   }
 
   /**

@@ -189,8 +189,7 @@ export class Topology implements OwnedTokens {
   /** Returns `derive(this)`, computed once. The function is the key of the cache, so it must be a constant. */
   cached<Value>(derive: (topology: Topology) => Value): Value {
     this.#derived ??= new Map()
-    if (!this.#derived.has(derive)) this.#derived.set(derive, derive(this))
-    return this.#derived.get(derive) as Value
+    return this.#derived.getOrInsertComputed(derive, () => derive(this)) as Value
   }
 
   /** Returns the position of an instance, or -1 if it is not in the ring. */

@@ -145,8 +145,7 @@ export class Pull {
       if (missing.length > 0 && !this.#layout.move!.acceptsLoss) return { outcome: 'blocked', missing }
       const wanted = new Map<string, Group[]>()
       for (const copy of copies)
-        for (const source of this.#sourcesOf(copy))
-          if (!wanted.get(source)?.push(copy.group)) wanted.set(source, [copy.group])
+        for (const source of this.#sourcesOf(copy)) wanted.getOrInsert(source, []).push(copy.group)
       if (wanted.size === 0) return { outcome: 'done' }
       const queue = wanted.entries()
       const work = async (): Promise<void> => {
@@ -192,13 +191,12 @@ export class Pull {
       await this.#write(batch)
       if (batch.isLast) break
     }
-    for (const group of groups) if (!this.#copied.get(group)?.add(source)) this.#copied.set(group, new Set([source]))
+    for (const group of groups) this.#copied.getOrInsertComputed(group, () => new Set()).add(source)
   }
 
   async #failed(source: string): Promise<void> {
     const now = this.#link.host.system.now()
-    const sinceMs = this.#failingSinceMs.get(source) ?? now
-    this.#failingSinceMs.set(source, sinceMs)
+    const sinceMs = this.#failingSinceMs.getOrInsert(source, now)
     if (now - sinceMs >= FAILING_SOURCE_MS) this.#gone.add(source)
     else await this.#link.pause(RETRY_MS, this.#signal)
   }

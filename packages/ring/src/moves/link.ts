@@ -181,9 +181,7 @@ export class RingLink {
 
   /** Brings an instance and this member to one layout. Resolves with `undefined` if it cannot be reached. */
   greet(id: string): Promise<InstanceCalls['hello'][1] | undefined> {
-    const greeting = this.#greetings.get(id) ?? this.hello(id, {}).finally(() => this.#greetings.delete(id))
-    this.#greetings.set(id, greeting)
-    return greeting
+    return this.#greetings.getOrInsertComputed(id, () => this.hello(id, {}).finally(() => this.#greetings.delete(id)))
   }
 
   async hello(id: string, args: InstanceCalls['hello'][0]): Promise<InstanceCalls['hello'][1] | undefined> {

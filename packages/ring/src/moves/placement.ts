@@ -39,8 +39,7 @@ export class Placement {
   #previous: Layout | undefined
 
   static of(layout: Layout): Placement {
-    if (!Placement.#known.has(layout)) Placement.#known.set(layout, new Placement(layout))
-    return Placement.#known.get(layout)!
+    return Placement.#known.getOrInsertComputed(layout, () => new Placement(layout))
   }
 
   private constructor(layout: Layout) {
@@ -76,8 +75,9 @@ export class Placement {
     for (const [at, start] of starts.entries()) {
       const replicas = this.replicasOf(start)
       const name = JSON.stringify([replicas.current.toSorted(), replicas.future.toSorted()])
-      if (!groups.has(name)) groups.set(name, { ...replicas, ranges: [] })
-      groups.get(name)!.ranges.push({ start, end: (starts[at + 1] ?? RING_SIZE) - 1 })
+      groups
+        .getOrInsertComputed(name, () => ({ ...replicas, ranges: [] }))
+        .ranges.push({ start, end: (starts[at + 1] ?? RING_SIZE) - 1 })
     }
     this.#groups = [...groups.values()]
     return this.#groups

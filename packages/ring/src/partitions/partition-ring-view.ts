@@ -210,9 +210,7 @@ function ownersByPartition(ring: PartitionRingDesc): Map<number, string[]> {
   const owners = new Map<number, string[]>()
   for (const [name, each] of ring.owners) {
     if (isDeletedOwner(each)) continue
-    const names = owners.get(each.ownedPartition)
-    if (names === undefined) owners.set(each.ownedPartition, [name])
-    else names.push(name)
+    owners.getOrInsert(each.ownedPartition, []).push(name)
   }
   for (const names of owners.values()) names.sort(compareText)
   return owners
@@ -403,9 +401,7 @@ function zoneCount(instances: readonly InstanceView[]): number {
 const indexes = new WeakMap<RingView, ReadonlyMap<string, InstanceView>>()
 
 function instancesById(ring: RingView): ReadonlyMap<string, InstanceView> {
-  const known = indexes.get(ring) ?? new Map(ring.instances.map((instance) => [instance.id, instance]))
-  indexes.set(ring, known)
-  return known
+  return indexes.getOrInsertComputed(ring, () => new Map(ring.instances.map((instance) => [instance.id, instance])))
 }
 
 /**

@@ -23,7 +23,5 @@ export function whyTokensUnknown({ id, tokenScheme }: PartitionDesc): string | u
 export function tokensOfPartition(entry: PartitionDesc): Uint32Array {
   if (entry.tokenScheme === TokenScheme.stored) return entry.tokens
   if (whyTokensUnknown(entry) !== undefined) return new Uint32Array(0)
-  const tokens = derived.get(entry.id) ?? partitionTokens(entry.id)
-  derived.set(entry.id, tokens)
-  return tokens
+  return derived.getOrInsertComputed(entry.id, () => partitionTokens(entry.id))
 }

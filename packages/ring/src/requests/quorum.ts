@@ -145,8 +145,7 @@ class QuorumRun<Instance extends InZone, Result> {
   #isSettled = false
   #disarm: (() => void) | undefined
   #stopListening: (() => void) | undefined
-  #resolve!: (results: Result[]) => void
-  #reject!: (reason: unknown) => void
+  readonly #settlers = Promise.withResolvers<Result[]>()
 
   /** Throws {@link RingError} OPTION_INVALID. */
   constructor(replicas: Replicas<Instance>, options: QuorumOptions<Instance, Result>, hasContexts = true) {
@@ -162,15 +161,14 @@ class QuorumRun<Instance extends InZone, Result> {
 
   start(): Promise<Result[]> {
     const { signal } = this.#options
-    return new Promise((resolve, reject) => {
-      this.#resolve = resolve
-      this.#reject = reject
-      if (signal?.aborted) return this.end(signal.reason)
-      if (this.#quorum.isReached) return this.#succeed()
+    if (signal?.aborted) this.end(signal.reason)
+    else if (this.#quorum.isReached) this.#succeed()
+    else {
       this.#stopListening = signal && whenAborted(signal, () => this.end(signal.reason))
       this.#hedge()
       for (const { positions } of this.#quorum.first) this.#callAll(positions)
-    })
+    }
+    return this.#settlers.promise
   }
 
   /** Rejects the run unless it has settled, and aborts all of its calls, including those whose results are in use. */
@@ -178,7 +176,7 @@ class QuorumRun<Instance extends InZone, Result> {
     for (const position of [...(this.#calls?.keys() ?? [])]) this.#abort(position, reason)
     if (!this.#close()) return
     for (const response of this.#responses) if (response) cleanUp(this.#options, response.result)
-    this.#reject(reason)
+    this.#settlers.reject(reason)
   }
 
   #callAll(positions: readonly number[]): void {
@@ -235,7 +233,7 @@ class QuorumRun<Instance extends InZone, Result> {
       if (isUsed) used.push(response.result)
       else if (response) cleanUp(this.#options, response.result)
     }
-    this.#resolve(used)
+    this.#settlers.resolve(used)
   }
 
   #hedge(): void {
@@ -381,8 +379,7 @@ function quorumOf(
       `replicas: maxErrors must be 0 when failures are counted by zone, not ${maxErrors}`,
     )
   const positionsIn = new Map<string, number[]>()
-  for (const [position, { zone = '' }] of instances.entries())
-    if (!positionsIn.get(zone)?.push(position)) positionsIn.set(zone, [position])
+  for (const [position, { zone = '' }] of instances.entries()) positionsIn.getOrInsert(zone, []).push(position)
   const zones = [...positionsIn.keys()]
   const sorted = minimizeRequests && sortZones ? sortZones([...zones]) : shuffled(zones)
   if (sorted.length !== zones.length || !zones.every((zone) => sorted.includes(zone)))

@@ -30,8 +30,8 @@ export class InboundConnections {
    */
   add(socket: Socket, remote: Address): InboundConnection | undefined {
     const host = hostOf(remote)
-    const connections = this.#byHost.get(host) ?? new OrderedMap<Socket, Address>()
-    this.#byHost.set(host, connections.set(socket, remote))
+    const connections = this.#byHost.getOrInsertComputed(host, () => new OrderedMap<Socket, Address>())
+    connections.set(socket, remote)
     this.#size++
     socket.once('close', () => this.#delete(host, socket))
     return this.#size > this.#limit ? this.#evictOldest() : undefined

@@ -4,7 +4,7 @@
 
 import { createHash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
-import { ByteReader, DecodeError, decodeText, toHex } from '@hearsay/encoding'
+import { ByteReader, DecodeError, decodeText } from '@hearsay/encoding'
 import { equalBytes } from '@hearsay/encoding/internal'
 import { parseAddress } from '../address.ts'
 import { expandMessage } from '../compression.ts'
@@ -291,8 +291,8 @@ function dumpPacketFrame(writer: EntryWriter, inside: (start: number, end: numbe
   const stated = bytes.subarray(payloadEnd)
   const computed = md5(bytes.subarray(addressEnd, payloadEnd))
   const isCorrect = computed && equalBytes(stated, computed)
-  const verdict = !computed ? 'not checked' : isCorrect ? 'correct' : `computed ${toHex(computed)}`
-  writer.entry(payloadEnd, bytes.length, 'MD5', `${toHex(stated)}, ${verdict}`)
+  const verdict = !computed ? 'not checked' : isCorrect ? 'correct' : `computed ${computed.toHex()}`
+  writer.entry(payloadEnd, bytes.length, 'MD5', `${stated.toHex()}, ${verdict}`)
   if (isCorrect === false)
     writer.problem('digest-mismatch', payloadEnd, `the digest of ${payloadEnd - addressEnd} bytes does not match`)
 }

@@ -39,8 +39,10 @@ export abstract class ChangeListener<Message> {
       onChange(message)
     }
     this.#cancelIdle()
-    const channel = this.#channels.get(name) ?? { subscribed: this.subscribe(name), watchers: new Set() }
-    this.#channels.set(name, channel)
+    const channel = this.#channels.getOrInsertComputed(name, () => ({
+      subscribed: this.subscribe(name),
+      watchers: new Set(),
+    }))
     channel.watchers.add(watcher)
     try {
       await unlessAborted(channel.subscribed, signal, this.closing)

@@ -72,8 +72,8 @@ class MemoryLeases implements LeaseStore {
   }
 
   watch(lease: string, onChange: (state: LeaseState) => void, signal: AbortSignal): Promise<void> {
-    const listeners = this.#listeners.get(lease) ?? new Set()
-    this.#listeners.set(lease, listeners.add(onChange))
+    const listeners = this.#listeners.getOrInsertComputed(lease, () => new Set())
+    listeners.add(onChange)
     onChange(this.#stateOf(this.#entries.get(lease) ?? none))
     return new Promise((resolve) => {
       const stop = (): void => {

@@ -19,14 +19,14 @@ export interface BroadcastPlan {
 
 export class BroadcastOutcome implements Broadcast {
   readonly members: readonly string[]
-  readonly result: Promise<BroadcastResult>
+  readonly #settlers = Promise.withResolvers<BroadcastResult>()
+  readonly result: Promise<BroadcastResult> = this.#settlers.promise
   /** The promise that batched broadcasts share. It is `undefined` if there is a signal, which belongs to one caller. */
   readonly promise: Promise<BroadcastResult> | undefined
   readonly #plan: BroadcastPlan
   readonly #waiting: Set<string>
   readonly #verdicts: Record<Verdict, string[]> = { reached: [], missed: [], retained: [] }
   readonly #stopListening: (() => void) | undefined
-  #resolve!: (result: BroadcastResult) => void
 
   /** Starts collecting results. `plan` must contain at least one member. */
   constructor(plan: BroadcastPlan) {
@@ -34,9 +34,6 @@ export class BroadcastOutcome implements Broadcast {
     this.#plan = plan
     this.members = [...live, ...absent]
     this.#waiting = new Set(this.members)
-    this.result = new Promise((resolve) => {
-      this.#resolve = resolve
-    })
     this.promise = signal ? undefined : this.result
     this.#stopListening =
       signal &&
@@ -70,6 +67,6 @@ export class BroadcastOutcome implements Broadcast {
     if (this.#waiting.size > 0) return
     this.#stopListening?.()
     const { reached, missed, retained } = this.#verdicts
-    this.#resolve({ reached, missed, ...(retained.length > 0 && { retained }) })
+    this.#settlers.resolve({ reached, missed, ...(retained.length > 0 && { retained }) })
   }
 }

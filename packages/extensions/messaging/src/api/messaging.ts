@@ -628,10 +628,10 @@ export class Messaging implements MessagingMethods {
         () => sending.resolve(),
         (failure: Error) => this.#failed(sending, failure),
       )
-    const failure =
-      this.#sendErrors.get(error) ??
-      new MemberlistError(sendCodes[error.code] ?? 'SEND_FAILED', error.message, { cause: error })
-    this.#sendErrors.set(error, failure)
+    const failure = this.#sendErrors.getOrInsertComputed(
+      error,
+      () => new MemberlistError(sendCodes[error.code] ?? 'SEND_FAILED', error.message, { cause: error }),
+    )
     this.#failed(sending, failure)
   }
 
@@ -688,13 +688,13 @@ export class Messaging implements MessagingMethods {
 class Pending<T> {
   readonly to: string
   readonly promise: Promise<T>
-  settle!: (outcome: T | Promise<never>) => void
+  readonly settle: (outcome: T | Promise<never>) => void
 
   constructor(to: string) {
     this.to = to
-    this.promise = new Promise((resolve) => {
-      this.settle = resolve
-    })
+    const { promise, resolve } = Promise.withResolvers<T>()
+    this.promise = promise
+    this.settle = resolve
   }
 }
 

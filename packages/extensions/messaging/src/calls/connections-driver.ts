@@ -60,8 +60,7 @@ export class ConnectionsDriver {
 
   /** Returns one error for all calls of a turn that fail alike, because an error uses more memory than a call. */
   sharedError(key: string, make: () => MessagingError): MessagingError {
-    const error = this.#sharedErrors.get(key) ?? make()
-    this.#sharedErrors.set(key, error)
+    const error = this.#sharedErrors.getOrInsertComputed(key, make)
     this.flushSoon()
     return error
   }

@@ -256,8 +256,8 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
     const context = new Answering(source.member, headers, source.sender, false, ringKey)
     const outcome = this.call(name, { format, bytes: body }, context)
     if (!(outcome instanceof Promise)) return this.#send(source, id, outcome)
-    const running = this.#answering.get(source) ?? new Map<number, Answering>()
-    this.#answering.set(source, running.set(id, context))
+    const running = this.#answering.getOrInsertComputed(source, () => new Map<number, Answering>())
+    running.set(id, context)
     void outcome.then((answer) => {
       // No answer is sent if the request was cancelled or its session has failed.
       if (this.#end(source, id, context)) this.#send(source, id, answer)

@@ -103,14 +103,13 @@ export class Inbox<Source extends { readonly member: string }> {
     if (!this.#backlogs.has(member) && this.#host.deliver(source, frame)) return true
     const sizeBytes = ENTRY_BYTES + frameRoom(frame)
     if (this.#sizeBytes + sizeBytes > MAX_INBOX_BYTES) return false
-    const backlog = this.#backlogs.get(member) ?? {
+    const backlog = this.#backlogs.getOrInsertComputed(member, () => ({
       entries: new Fifo(),
       flow: Flow.open,
       progress: this.#host.progress(frame),
       progressAtMs: this.#host.system.now(),
       isStalled: false,
-    }
-    this.#backlogs.set(member, backlog)
+    }))
     // A small view would keep the whole buffer of the socket in memory.
     const isSmallView = 'body' in frame && 2 * frame.body.length < frame.body.buffer.byteLength
     backlog.entries.push({

@@ -8,15 +8,12 @@ import type { Call } from '../sessions/call.ts'
  */
 export class MessageCall implements Call {
   readonly isMessage = true
-  resolve!: () => void
-  #reject!: (error: MessagingError) => void
-  readonly promise = new Promise<void>((resolve, reject) => {
-    this.resolve = resolve
-    this.#reject = reject
-  })
+  readonly #settlers = Promise.withResolvers<void>()
+  readonly promise: Promise<void> = this.#settlers.promise
+  readonly resolve: () => void = this.#settlers.resolve
 
   reject(error: MessagingError): void {
     if (error.code === 'ABORTED' || error.code === 'CLOSED') droppable(this.promise)
-    this.#reject(error)
+    this.#settlers.reject(error)
   }
 }

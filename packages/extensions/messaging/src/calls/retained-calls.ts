@@ -134,11 +134,7 @@ export class RetainedCalls {
    * instead.
    */
   watch(member: string, call: RetainedCall): RetainedCall {
-    let recipient = this.#recipients.get(member)
-    if (recipient === undefined) {
-      recipient = new Recipient(member)
-      this.#recipients.set(member, recipient)
-    }
+    const recipient = this.#recipients.getOrInsertComputed(member, () => new Recipient(member))
     const watched = new WatchedCall(call, recipient, this.#host)
     recipient.calls.push(watched)
     recipient.isUnresponsive &&= (this.#host.overdueMs(member) ?? UNRESPONSIVE_MS) >= this.#timeoutMs(member)

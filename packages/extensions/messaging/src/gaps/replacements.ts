@@ -51,7 +51,7 @@ export class Replacements {
 
   /** Called when the last connection to a member closes. */
   disconnected(member: string): void {
-    if (!this.#isCurrent.has(member)) this.#isCurrent.set(member, true)
+    this.#isCurrent.getOrInsert(member, true)
   }
 
   isReplaced(member: string): boolean {

@@ -27,11 +27,7 @@ export class View {
 
   /** Adds an entry. Watchers are notified at the next {@link flush}. */
   add(entry: Entry): void {
-    let room = this.#rooms.get(entry.name)
-    if (room === undefined) {
-      room = new Room()
-      this.#rooms.set(entry.name, room)
-    }
+    const room = this.#rooms.getOrInsertComputed(entry.name, () => new Room())
     room.add(entry)
     for (const watcher of this.#watchers.get(entry.name) ?? []) {
       watcher.pending.joined(entry)

@@ -146,8 +146,7 @@ export class Session<Call> {
   filter(keeps: (segment: Segment<Call>) => boolean): void {
     const decisions = new Map<Segment<Call>, boolean>()
     const decide = (segment: Segment<Call>): boolean => {
-      if (!decisions.has(segment)) decisions.set(segment, segment.traffic === 'notice' || keeps(segment))
-      return decisions.get(segment)!
+      return decisions.getOrInsertComputed(segment, () => segment.traffic === 'notice' || keeps(segment))
     }
     const batches = this.inFlight()
     this.#inFlight = new Fifo()

@@ -98,8 +98,7 @@ export class InterestFeeds {
 
   /** Sends a member a new snapshot. */
   restart(member: string): void {
-    const feed = this.#feeds.get(member) ?? new Feed(member)
-    this.#feeds.set(member, feed)
+    const feed = this.#feeds.getOrInsertComputed(member, () => new Feed(member))
     feed.confirmed = this.#confirmedByDead.get(member) ?? feed.confirmed
     this.#confirmedByDead.delete(member)
     if (feed.state === 'idle') feed.confirmed = this.#established

@@ -190,7 +190,7 @@ export class PauseWaits {
 }
 
 function addTo(sets: Map<string, Set<string>>, key: string, value: string): void {
-  sets.set(key, (sets.get(key) ?? new Set<string>()).add(value))
+  sets.getOrInsertComputed(key, () => new Set()).add(value)
 }
 
 function leadsTo(edges: ReadonlyMap<string, ReadonlySet<string>>, from: string, to: string): boolean {

@@ -32,17 +32,14 @@ interface Audience {
 class Outcome {
   /** The members for which a message was dropped. */
   missed: Set<string> | undefined
-  resolve!: () => void
-  #reject!: (error: MessagingError) => void
-  readonly promise = new Promise<void>((resolve, reject) => {
-    this.resolve = resolve
-    this.#reject = reject
-  })
+  readonly #settlers = Promise.withResolvers<void>()
+  readonly promise: Promise<void> = this.#settlers.promise
+  readonly resolve: () => void = this.#settlers.resolve
 
   /** Causes no unhandled rejection, because callers need not await `publish`. */
   reject(error: MessagingError): void {
     droppable(this.promise)
-    this.#reject(error)
+    this.#settlers.reject(error)
   }
 }
 
@@ -56,11 +53,7 @@ class Batch {
   }
 
   promiseFor(topic: string): Promise<void> {
-    let outcome = this.outcomes.get(topic)
-    if (outcome === undefined) {
-      outcome = new Outcome()
-      this.outcomes.set(topic, outcome)
-    }
+    const outcome = this.outcomes.getOrInsertComputed(topic, () => new Outcome())
     return outcome.promise
   }
 

@@ -54,9 +54,7 @@ class Ciphers {
 
   /** Returns the ciphers that a connection's sealer and reader share, keyed by their `sealing`. */
   static of(sealing: Sealing): Ciphers {
-    const ciphers = Ciphers.#bySealing.get(sealing) ?? new Ciphers()
-    Ciphers.#bySealing.set(sealing, ciphers)
-    return ciphers
+    return Ciphers.#bySealing.getOrInsertComputed(sealing, () => new Ciphers())
   }
 
   readonly sealer = new BodySealer()

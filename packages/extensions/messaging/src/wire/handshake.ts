@@ -3,7 +3,6 @@
  * flags.
  */
 
-import { toHex } from '@hearsay/encoding'
 import { concatBytes } from '@hearsay/encoding/internal'
 import { randomBytes } from '../system.ts'
 
@@ -97,4 +96,4 @@ export function featuresOf(hello: Uint8Array, ownHello: Uint8Array): Features {
 }
 
 /** Returns the ID of the process that sent a hello or a loss notice. */
-export const runOf = (hello: Uint8Array): string => toHex(hello.subarray(1, 1 + RUN_BYTES))
+export const runOf = (hello: Uint8Array): string => hello.subarray(1, 1 + RUN_BYTES).toHex()

@@ -3,7 +3,6 @@
  * secret. The cluster's key encrypts the handshake, so only its two ends know the keys that the secrets yield.
  */
 import { hkdfSync } from 'node:crypto'
-import { toHex } from '@hearsay/encoding'
 import { concatBytes } from '@hearsay/encoding/internal'
 import { randomBytes } from '../system.ts'
 
@@ -34,7 +33,7 @@ export const isStreamHello = (hello: Uint8Array): boolean => hello[0] === VERSIO
 export const statusOf = (hello: Uint8Array): StreamStatus => STATUSES[hello[1]!] ?? 'full'
 
 /** Returns the name under which the opener claims the connection, from the hello of the accepting member. */
-export const ticketOf = (hello: Uint8Array): string => toHex(hello.subarray(TICKET_START, SECRET_START))
+export const ticketOf = (hello: Uint8Array): string => hello.subarray(TICKET_START, SECRET_START).toHex()
 
 /** Returns `undefined` if neither member encrypts what it sends. One secret hello is enough for secret keys. */
 export function streamKeys(ownHello: Uint8Array, hello: Uint8Array, isOpener: boolean): StreamKeys | undefined {

@@ -53,8 +53,8 @@ export class TableGuard {
   listen(): () => void {
     const name = requestName(this.#settings.name, 'table')
     const stop = this.#node.handle(name, (theirs, { from }) => this.#answer(theirs, from))
-    const guards = guardsByNode.get(this.#node) ?? new Set()
-    guardsByNode.set(this.#node, guards.add(this))
+    const guards = guardsByNode.getOrInsertComputed(this.#node, () => new Set())
+    guards.add(this)
     return () => {
       guards.delete(this)
       stop()

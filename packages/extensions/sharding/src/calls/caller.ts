@@ -85,12 +85,10 @@ class Call {
   id = 0
   readonly order: number
   readonly startMs: number
-  resolve!: (result: unknown) => void
-  reject!: (error: Error) => void
-  readonly promise = new Promise<unknown>((resolve, reject) => {
-    this.resolve = resolve
-    this.reject = reject
-  })
+  readonly #settlers = Promise.withResolvers<unknown>()
+  readonly promise: Promise<unknown> = this.#settlers.promise
+  readonly resolve: (result: unknown) => void = this.#settlers.resolve
+  readonly reject: (error: Error) => void = this.#settlers.reject
   /** Resends the call in its caller's async context. Set when the call is first queued. */
   send: (() => void) | undefined
 
@@ -221,14 +219,8 @@ export class Caller {
   }
 
   #laneOf(key: string, source: CallSource | undefined): Lane {
-    const table = source ? (this.#nestedLanes.get(source) ?? new Map<string, Lane>()) : this.#lanes
-    if (source) this.#nestedLanes.set(source, table)
-    let lane = table.get(key)
-    if (lane === undefined) {
-      lane = new Lane(key, table, source)
-      table.set(key, lane)
-    }
-    return lane
+    const table = source ? this.#nestedLanes.getOrInsertComputed(source, () => new Map<string, Lane>()) : this.#lanes
+    return table.getOrInsertComputed(key, () => new Lane(key, table, source))
   }
 
   #route({ shard, source, attempts }: Lane): string | undefined {
@@ -249,8 +241,7 @@ export class Caller {
     // The calls of callbacks never wait here, because those in flight may depend on them.
     if (lane.source || (!backlog && (this.#inFlight.get(target) ?? 0) < MAX_CALLS_IN_FLIGHT))
       return this.#request(lane, call, after, timeoutMs)
-    if (backlog === undefined) this.#backlogs.set(target, new Fifo())
-    this.#backlogs.get(target)!.push([lane, call, after])
+    this.#backlogs.getOrInsertComputed(target, () => new Fifo()).push([lane, call, after])
   }
 
   #sendBacklog(member: string): void {

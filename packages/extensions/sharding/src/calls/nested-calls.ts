@@ -38,10 +38,10 @@ export function followNested(
       !isSettled && !frame.isFinished;
       delayMs = Math.min(2 * delayMs, LAST_PROBE_MS)
     ) {
-      const disarm = system.arm(delayMs, () => wake())
-      await new Promise<void>((resolve) => {
-        wake = resolve
-      })
+      const { promise: woken, resolve } = Promise.withResolvers<void>()
+      wake = resolve
+      const disarm = system.arm(delayMs, resolve)
+      await woken
       disarm()
       if (!isSettled && !frame.isFinished && asyncStack().includes(AWAITING_FUNCTION)) probe()
     }

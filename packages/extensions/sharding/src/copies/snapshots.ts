@@ -108,15 +108,14 @@ function tableOf(root: unknown, convert = (value: unknown): unknown => value): R
     if (typeof value === 'function' || typeof value === 'symbol') throw new UnsupportedValueError(`a ${typeof value}`)
     if (Object.is(value, -0)) return ['number', '-0']
     if (typeof value !== 'object') return Number.isFinite(value) ? (value as number) : [typeof value, String(value)]
-    if (!indexes.has(value)) indexes.set(value, indexes.size)
-    return [indexes.get(value)!]
+    return [indexes.getOrInsert(value, indexes.size)]
   }
   return Array.from(indexes.keys(), (object) => partsOf(object).map((part) => cellOf(convert(part))) as Row)
 }
 
 function partsOf(object: object): unknown[] {
   if (isDate(object)) return ['Date', object.getTime()]
-  if (isUint8Array(object)) return [Buffer.isBuffer(object) ? 'Buffer' : 'Bytes', bufferOf(object).toString('base64')]
+  if (isUint8Array(object)) return [Buffer.isBuffer(object) ? 'Buffer' : 'Bytes', object.toBase64()]
   if (Array.isArray(object)) return ['Array', object.length, ...Object.entries(object).flat()]
   const prototype: object | null = Object.getPrototypeOf(object)
   const maker: unknown = prototype && Object.getOwnPropertyDescriptor(prototype, 'constructor')?.value
@@ -154,7 +153,7 @@ function emptyObject([type, first]: Row): object {
   if (type === 'Set') return new Set()
   if (type === 'Date') return new Date(Number(first))
   if (type === 'Buffer') return Buffer.from(String(first), 'base64')
-  if (type === 'Bytes') return new Uint8Array(Buffer.from(String(first), 'base64'))
+  if (type === 'Bytes') return Uint8Array.fromBase64(String(first))
   throw invalid('the snapshot contains an unknown type')
 }
 

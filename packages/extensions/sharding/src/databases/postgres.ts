@@ -194,9 +194,16 @@ function preparing(pool: PostgresPool): Query {
   let canPrepare = true
   return async (text, values) => {
     // A pooler shares sessions among processes, so a name must mean the same statement in all of them.
-    if (!names.has(text)) names.set(text, `hearsay_${createHash('sha256').update(text).digest('base64url')}`)
     try {
-      if (canPrepare) return await pool.query({ name: names.get(text)!, text, values })
+      if (canPrepare)
+        return await pool.query({
+          name: names.getOrInsertComputed(
+            text,
+            () => `hearsay_${createHash('sha256').update(text).digest('base64url')}`,
+          ),
+          text,
+          values,
+        })
     } catch (error) {
       if (!SESSION_CHANGED.has(codeOf(error))) throw error
       canPrepare = false

@@ -86,11 +86,6 @@ export class CallHandler {
   }
 
   #admittedOf(member: string): Uint32Array {
-    let admitted = this.#admitted.get(member)
-    if (admitted === undefined) {
-      admitted = new Uint32Array(REMEMBERED_CALLS)
-      this.#admitted.set(member, admitted)
-    }
-    return admitted
+    return this.#admitted.getOrInsertComputed(member, () => new Uint32Array(REMEMBERED_CALLS))
   }
 }

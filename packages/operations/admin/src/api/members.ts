@@ -39,7 +39,7 @@ export function memberJson(member: Member): MemberJson {
     port,
     state: member.status,
     incarnation: member.incarnation,
-    meta: Buffer.from(member.meta).toString('base64'),
+    meta: member.meta.toBase64(),
     protocol: member.versions?.protocolCurrent ?? 0,
     rttMs: member.rttMs ?? null,
   }

@@ -3,7 +3,7 @@
 import { stableName } from '@hearsay/runtime/internal'
 import { names } from '../text.ts'
 import type { MemberFacts, MemberView, Survey } from './facts.ts'
-import { counted, type Finding, groupBy, limited } from './findings.ts'
+import { counted, type Finding, limited } from './findings.ts'
 
 export const isListedAsRunning = ({ status }: MemberFacts): boolean => status === 'alive' || status === 'suspect'
 
@@ -25,7 +25,7 @@ function latest(records: readonly MemberFacts[]): readonly MemberFacts[] {
  */
 export function liveMembersOf({ views, silences }: Pick<Survey, 'views' | 'silences'>): readonly MemberFacts[] {
   const silent = new Set(silences.map(({ address }) => address))
-  const records = groupBy(
+  const records = Map.groupBy(
     views.flatMap(({ members }) => members.filter(({ address }) => silent.has(address))),
     ({ name }) => name,
   )
@@ -41,7 +41,7 @@ export function liveMembersOf({ views, silences }: Pick<Survey, 'views' | 'silen
 }
 
 function checkSilences({ views, silences, areSeedsUnused }: Survey): Finding[] {
-  const records = groupBy(
+  const records = Map.groupBy(
     views.flatMap(({ members }) => members),
     ({ name }) => name,
   )

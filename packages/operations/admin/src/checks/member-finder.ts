@@ -3,7 +3,6 @@ import type { InstanceView } from '@hearsay/ring'
 import { runsHearsay, stableName } from '@hearsay/runtime/internal'
 import { hostOf } from './components.ts'
 import type { MemberFacts, RingFacts } from './facts.ts'
-import { groupBy } from './findings.ts'
 import { mayRun } from './member-marks.ts'
 
 /** The longest heartbeat timeout in Grafana's Helm charts and jsonnet. */
@@ -22,8 +21,8 @@ type MemberFinder = (instance: InstanceView) => string | undefined
 export function memberFinder({ view }: Pick<RingFacts, 'view'>, members: readonly MemberFacts[]): MemberFinder {
   const byName = new Map(members.flatMap(({ name }) => [[stableName(name), name] as const, [name, name] as const]))
   if (view.instances.some(({ id }) => byName.has(id))) return ({ id }) => byName.get(id)
-  const membersByHost = groupBy(members, ({ address }) => hostOf(address))
-  const instancesByHost = groupBy(view.instances, ({ address }) => hostOf(address))
+  const membersByHost = Map.groupBy(members, ({ address }) => hostOf(address))
+  const instancesByHost = Map.groupBy(view.instances, ({ address }) => hostOf(address))
   return (instance) => {
     const { address } = instance
     const onHost = membersByHost.get(hostOf(address)) ?? []
@@ -45,12 +44,12 @@ export function possiblyRunning(
   const memberOf = memberFinder(ring, members)
   const matched = new Set(instances.map(memberOf))
   const spare = members.filter(({ name, incarnation }) => !matched.has(name) && !runsHearsay(incarnation))
-  const spareByHost = groupBy(spare, ({ address }) => hostOf(address))
+  const spareByHost = Map.groupBy(spare, ({ address }) => hostOf(address))
   const candidates = instances
     .filter((each) => memberOf(each) === undefined && !each.isDead && each.state !== 'LEAVING')
     .filter(({ heartbeatAtMs }) => wallNow - heartbeatAtMs < LONGEST_TIMEOUT_MS)
     .sort((a, b) => b.heartbeatAtMs - a.heartbeatAtMs)
-  const running = [...groupBy(candidates, ({ address }) => hostOf(address))].flatMap(([host, onHost]) => {
+  const running = [...Map.groupBy(candidates, ({ address }) => hostOf(address))].flatMap(([host, onHost]) => {
     const firstGone = onHost[spareByHost.get(host)?.length ?? 0]
     return onHost.filter(({ heartbeatAtMs }) => !firstGone || heartbeatAtMs > firstGone.heartbeatAtMs + SIMULTANEOUS_MS)
   })

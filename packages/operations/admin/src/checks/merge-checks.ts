@@ -4,7 +4,7 @@ import { stableName } from '@hearsay/runtime/internal'
 import { names } from '../text.ts'
 import { hostOf, isIngesterRing, productOf } from './components.ts'
 import type { RingFacts, Survey } from './facts.ts'
-import { counted, type Finding, groupBy, limited } from './findings.ts'
+import { counted, type Finding, limited } from './findings.ts'
 
 /** Maximum number of instance naming schemes in a ring that are compared pairwise. */
 const MAX_FAMILIES = 16
@@ -36,7 +36,7 @@ const healthyIn = ({ view }: RingFacts): readonly InstanceView[] =>
 
 function mixedProducts(rings: readonly RingFacts[]): string[] {
   const inUse = rings.filter((ring) => productOf(ring.key) !== undefined && healthyIn(ring).length > 0)
-  const products = [...groupBy(inUse, ({ key }) => productOf(key) ?? '')]
+  const products = [...Map.groupBy(inUse, ({ key }) => productOf(key) ?? '')]
   if (products.length < 2) return []
   return [`there are rings of ${names(products.map(([product, [ring]]) => `${product} (${ring?.key})`))}`]
 }
@@ -47,7 +47,7 @@ function mixedProducts(rings: readonly RingFacts[]): string[] {
  */
 function repeatedIds({ views, rings }: Survey): string[] {
   const ids = new Set(rings.flatMap(({ view }) => view.instances.map(({ id }) => id)))
-  return [...groupBy(views, ({ name }) => stableName(name))].flatMap(([id, group]) => {
+  return [...Map.groupBy(views, ({ name }) => stableName(name))].flatMap(([id, group]) => {
     const hosts = new Set(group.map(({ address }) => hostOf(address)))
     return ids.has(id) && hosts.size > 1 ? [`running members on ${names([...hosts])} share the instance id ${id}`] : []
   })
@@ -58,7 +58,7 @@ function repeatedIds({ views, rings }: Survey): string[] {
  * count, port or registration time indicate two deployments.
  */
 function mixedFamilies(ring: RingFacts): string[] {
-  const families = [...groupBy(healthyIn(ring), ({ id }) => id.replace(/\d+/g, 'N'))]
+  const families = [...Map.groupBy(healthyIn(ring), ({ id }) => id.replace(/\d+/g, 'N'))]
     .filter(([, group]) => group.length > 1)
     .slice(0, MAX_FAMILIES)
   return families.flatMap(([name, group], index) =>

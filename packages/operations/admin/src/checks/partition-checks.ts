@@ -4,7 +4,7 @@ import type { OwnerState } from '@hearsay/ring/internal'
 import { names } from '../text.ts'
 import { baseName, isIngesterRing, prefixOf } from './components.ts'
 import type { PartitionRingFacts, RingFacts } from './facts.ts'
-import { type Finding, groupBy, limited } from './findings.ts'
+import { type Finding, limited } from './findings.ts'
 
 const ACTIVE_PARTITION: typeof PartitionState.Active = 2
 const DELETED_PARTITION: typeof PartitionState.Deleted = 4
@@ -46,7 +46,7 @@ export const usesPartitions = ({
 /** Returns the sorted names of the current owners, by partition ID. */
 export function ownersByPartition({ owners }: PartitionRingDesc): ReadonlyMap<number, readonly string[]> {
   const current = [...owners.keys()].filter((name) => owners.get(name)!.state !== DELETED_OWNER)
-  return groupBy(current.sort(), (name) => owners.get(name)!.ownedPartition)
+  return Map.groupBy(current.sort(), (name) => owners.get(name)!.ownedPartition)
 }
 
 /**

@@ -33,8 +33,7 @@ export function settingsGroups({ instances, wallNow }: RingFacts['view']): reado
       heartbeatTimeoutMs = DEFAULT_TIMEOUT_MS,
     } = instance.settings!
     const options = `replication-factor=${replicationFactor} zone-aware=${zoneAwareness} heartbeat-timeout=${heartbeatTimeoutMs / 1000}s`
-    if (!groups.has(options)) groups.set(options, [])
-    groups.get(options)!.push(instance)
+    groups.getOrInsert(options, []).push(instance)
   }
   return Array.from(groups, ([options, members]) => ({ options, instances: members })).sort(
     (a, b) => b.instances.length - a.instances.length,

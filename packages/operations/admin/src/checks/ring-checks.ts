@@ -4,7 +4,7 @@ import { duration, names } from '../text.ts'
 import { checkClocks, isOwnClockSuspect } from './clock-checks.ts'
 import { isGatewayRing, isIngesterRing, isQuorumRing } from './components.ts'
 import type { MemberFacts, RingFacts } from './facts.ts'
-import { byUrgency, counted, type Finding, groupBy, limited, type Quorum, type UnhealthyInstance } from './findings.ts'
+import { byUrgency, counted, type Finding, limited, type Quorum, type UnhealthyInstance } from './findings.ts'
 import { hasHandover, isEmpty } from './handover-marks.ts'
 import { memberFinder, possiblyRunning } from './member-finder.ts'
 import { checkMove, checkUnavailable, STOPPED_HOLDER_REMEDY } from './move-checks.ts'
@@ -286,7 +286,7 @@ function checkAddresses(ring: RingFacts): Finding[] {
   const reachable = ring.view.instances.filter(({ address }) => address !== '' && !address.endsWith(':0'))
   // During a rollout, a new instance may get the address of one that has just shut down.
   const present = reachable.filter((instance) => !isRestarting(ring, instance))
-  const shared = [...groupBy(present, ({ address }) => address)].filter(
+  const shared = [...Map.groupBy(present, ({ address }) => address)].filter(
     // Instances of the same hearsay member may legitimately share an address.
     ([, group]) => new Set(group.map(({ id, memberMark }) => memberMark ?? id)).size > 1,
   )
@@ -335,7 +335,7 @@ function checkZones(ring: RingFacts): Finding[] {
   const { key, view, role, removedFromZones } = ring
   const { zoneAwareness, replicationFactor = 0 } = ring.configured
   if (zoneAwareness === false || role === 'auxiliary' || view.zones.every((zone) => zone === '')) return []
-  const sizes = [...groupBy(view.instances, ({ zone }) => zone)].map(([zone, { length }]) => ({ zone, length }))
+  const sizes = [...Map.groupBy(view.instances, ({ zone }) => zone)].map(([zone, { length }]) => ({ zone, length }))
   // An instance that unregisters on shutdown is missing from its zone for the time of a restart.
   const restarting = (zone: string): number => removedFromZones.filter((each) => each === zone).length
   const smallest = sizes.reduce((least, { zone, length }) => Math.min(least, length + restarting(zone)), Infinity)

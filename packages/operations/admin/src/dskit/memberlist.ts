@@ -82,7 +82,7 @@ function messageJson({ id, at, sizeBytes, pair, version, names }: KvMessage) {
     Size: sizeBytes,
     Pair: {
       ...(key === '' ? {} : { key }),
-      ...(value.length === 0 ? {} : { value: Buffer.from(value).toString('base64') }),
+      ...(value.length === 0 ? {} : { value: value.toBase64() }),
       ...(codecId === '' ? {} : { codec: codecId }),
       ...(deleted ? { deleted } : {}),
       ...(updateTimeMs === 0 ? {} : { update_time_millis: updateTimeMs }),
@@ -98,7 +98,7 @@ function memberJson(member: Member) {
     Name: member.name,
     Addr: host,
     Port: port,
-    Meta: member.meta.length === 0 ? null : Buffer.from(member.meta).toString('base64'),
+    Meta: member.meta.length === 0 ? null : member.meta.toBase64(),
     State: stateNumbers[member.status],
     PMin: member.versions?.protocolMin ?? 0,
     PMax: member.versions?.protocolMax ?? 0,

@@ -118,9 +118,7 @@ function encoded(event: ServerEvent): Uint8Array {
   if (data instanceof EncodedJson)
     return Buffer.concat([bytes(`event: ${name}\n${idLine}data: `), ...data.chunks, bytes('\n\n')])
   // `JSON.stringify` emits no line breaks, so one `data` line is enough.
-  const made = encodings.get(event) ?? bytes(`event: ${name}\n${idLine}data: ${JSON.stringify(data)}\n\n`)
-  encodings.set(event, made)
-  return made
+  return encodings.getOrInsertComputed(event, () => bytes(`event: ${name}\n${idLine}data: ${JSON.stringify(data)}\n\n`))
 }
 
 /** Number of events buffered for clients that are slow or resume a stream. */
@@ -181,11 +179,12 @@ export class EventLog {
       } else if (event) {
         next++
         yield event
-      } else
-        await new Promise<void>((resolve) => {
-          wake = resolve
-          this.#waiting.add(resolve)
-        })
+      } else {
+        const { promise, resolve } = Promise.withResolvers<void>()
+        wake = resolve
+        this.#waiting.add(resolve)
+        await promise
+      }
     }
     this.#waiting.delete(wake)
   }

@@ -61,7 +61,6 @@ function withRingNames(samples: Iterable<Sample>): Sample[] {
   return labelled(samples, (key) => {
     if (key === undefined) return undefined
     const name = ringName(key)
-    if (!keys.has(name)) keys.set(name, key)
-    return keys.get(name) === key ? name : key
+    return keys.getOrInsert(name, key) === key ? name : key
   })
 }

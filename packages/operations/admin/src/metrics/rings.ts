@@ -32,7 +32,7 @@ function byState(view: AdminRingView, read: (heartbeats: readonly number[]) => n
     // A peer can send any number as a state.
     const known = instanceStates.find((each) => each === instance.state) ?? OTHER
     const state = instance.isHeartbeatHealthy ? known : 'Unhealthy'
-    heartbeats.set(state, [...(heartbeats.get(state) ?? []), instance.heartbeatAtMs / 1000])
+    heartbeats.getOrInsert(state, []).push(instance.heartbeatAtMs / 1000)
   }
   return byLabel('state', Object.fromEntries(Array.from(heartbeats, ([state, all]) => [state, read(all)])))
 }

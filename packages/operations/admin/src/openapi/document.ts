@@ -1,7 +1,6 @@
 /** `GET /api/v1/openapi.json`: the OpenAPI document. This package's tests validate every response against it. */
 
 import { MAX_PAGE_KEYS } from '../api/key-list.ts'
-import { groupBy } from '../checks/findings.ts'
 import { type ProblemKind, problemStatus } from '../http/requests.ts'
 import { count, flag, listOf, meaning, object, oneOf, ref, type Schema, schemas, text } from './components.ts'
 
@@ -66,7 +65,7 @@ function operation(method: string, parts: OperationParts): object {
 
 /** Builds the error responses by status code, each listing its possible problem types. */
 function refusals(kinds: readonly ProblemKind[]): Readonly<Record<string, Answer>> {
-  const byStatus = groupBy(new Set(kinds), problemStatus)
+  const byStatus = Map.groupBy(new Set(kinds), problemStatus)
   return Object.fromEntries(
     Array.from(byStatus, ([status, its]) => [
       status,

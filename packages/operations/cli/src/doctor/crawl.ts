@@ -167,8 +167,7 @@ class Crawler implements Crawl {
   #add(address: string, members: readonly MemberFacts[], state: PushPull, lacksLabel: boolean): void {
     const here = members.filter((member) => member.address === address && member.status === 'alive')
     for (const { name, address: listed, status } of members)
-      if (status !== 'left')
-        this.#listed.set(listed, (this.#listed.get(listed) ?? new Set<string>()).add(stableName(name)))
+      if (status !== 'left') this.#listed.getOrInsertComputed(listed, () => new Set()).add(stableName(name))
     const name = here[0]?.name ?? address
     const rings = ringsIn(state, this.rings)
     const entries = [...(rings ?? [])].flatMap(([key, ring]) => {

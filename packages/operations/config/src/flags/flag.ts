@@ -93,8 +93,7 @@ const WIDTH = 100
 export function helpText(table: FlagTable, profiles: readonly Profile[], intro: string): string {
   const groups = new Map<string, string[]>()
   for (const [name, flag] of Object.entries(table)) {
-    const lines = groups.get(flag.group) ?? []
-    groups.set(flag.group, lines)
+    const lines = groups.getOrInsert(flag.group, [])
     lines.push(`  -${name}${flag.kind.isBoolean ? '' : ` <${flag.kind.placeholder}>`}`)
     lines.push(...wrap(`${flag.help}${defaultText(flag, profiles)}.`))
   }

@@ -44,8 +44,10 @@ export function processWarnings(): (
   return (message, { code, ...given }) => {
     const fields: Record<string, unknown> = given
     const isLoss = lossCodes.has(code)
-    const limit = limits.get(code) ?? new WarningLimit(isLoss ? MAX_LOSS_WARNINGS : MAX_LOGGED_SUBJECTS)
-    limits.set(code, limit)
+    const limit = limits.getOrInsertComputed(
+      code,
+      () => new WarningLimit(isLoss ? MAX_LOSS_WARNINGS : MAX_LOGGED_SUBJECTS),
+    )
     const { error, frames } = splitStack(stringOf(fields.error ?? ''))
     const peer = peerFields.map((name) => fields[name]).find((value) => value !== undefined)
     // Deduplicate by host, since a peer that reconnects has a different source port.

@@ -57,8 +57,7 @@ const internalsOf = (schema: unknown): Internals | undefined => (schema as { _zo
 export function needsZodWorkaround(schema: unknown): boolean {
   const root = internalsOf(schema)
   if (typeof root?.run !== 'function') return false
-  if (!hasFunctions.has(root)) hasFunctions.set(root, prepare(root))
-  return hasFunctions.get(root)!
+  return hasFunctions.getOrInsertComputed(root, () => prepare(root))
 }
 
 /** Runs the schema once. `standardValidate` calls its `~standard.validate`, which turns raw issues into messages. */

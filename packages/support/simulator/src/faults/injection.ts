@@ -24,8 +24,7 @@ import {
  */
 export function apply(plan: FaultPlan, cluster: Cluster): Map<FaultKind, number> {
   const { world } = cluster
-  const lasting = byCluster.get(cluster) ?? new LastingFaults(cluster)
-  byCluster.set(cluster, lasting)
+  const lasting = byCluster.getOrInsertComputed(cluster, () => new LastingFaults(cluster))
   const momentary = new MomentaryFaults(cluster)
   const done = new Map<FaultKind, number>()
   const count = ({ kind }: Fault): void => void done.set(kind, (done.get(kind) ?? 0) + 1)

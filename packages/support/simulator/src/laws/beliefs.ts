@@ -132,12 +132,11 @@ export class Beliefs implements Observer {
   }
 
   policyOf(node: SimNode): Policy {
-    let policy = this.#policies.get(node)
-    if (!policy) {
-      policy = { ...improved, ...this.setting.policy, ...this.setting.policyOf?.(node) }
-      this.#policies.set(node, policy)
-    }
-    return policy
+    return this.#policies.getOrInsertComputed(node, () => ({
+      ...improved,
+      ...this.setting.policy,
+      ...this.setting.policyOf?.(node),
+    }))
   }
 
   /** Returns the view of a member's current process, or `undefined` before its first input. */
@@ -269,7 +268,7 @@ export class Beliefs implements Observer {
   ): ReadonlyMap<string, number> {
     const evidence = new Map<string, number>()
     for (const claim of claims) {
-      if (!evidence.has(claim.node)) evidence.set(claim.node, reference.evidenceOf(claim.node))
+      evidence.getOrInsertComputed(claim.node, () => reference.evidenceOf(claim.node))
       claimantPings.claimed(claim, effects)
       reference.hear(claim, now)
     }

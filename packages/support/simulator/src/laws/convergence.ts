@@ -174,8 +174,7 @@ export const quiescence = promise(
     return {
       sent(node, { parts }) {
         if (beliefs.worldMs < endsAtMs - WINDOW_MS) return
-        const counts = traffic.get(node) ?? { pings: 0, rest: 0 }
-        traffic.set(node, counts)
+        const counts = traffic.getOrInsertComputed(node, () => ({ pings: 0, rest: 0 }))
         const type = parts.length === 1 ? parts[0]?.message.type : 'compound'
         if (type === 'ping') counts.pings++
         else if (type !== 'ack') counts.rest++

@@ -116,8 +116,7 @@ export const requestSettlement = law(
     return {
       beforeInput(node, input, now) {
         if (!('request' in input) || beliefs.viewOf(node)?.stopped) return
-        const open = pending.get(node.machine) ?? new Map<RequestId, Request>()
-        pending.set(node.machine, open)
+        const open = pending.getOrInsertComputed(node.machine, () => new Map<RequestId, Request>())
         const isRetry = input.kind === 'join' && input.purpose === 'retry'
         open.set(input.request, { kind: input.kind, deadlineMs: deadlineOf(input, beliefs, now), isRetry })
       },

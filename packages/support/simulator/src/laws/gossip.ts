@@ -37,8 +37,7 @@ export const transmissions = law(
           for (const part of effect.kind === 'send-packet' ? effect.parts : []) {
             const { type } = part.message
             if (type !== 'alive' && type !== 'suspect' && type !== 'dead' && type !== 'user') continue
-            const entry = sent.get(part) ?? { times: 0, limit: 1 }
-            sent.set(part, entry)
+            const entry = sent.getOrInsertComputed(part, () => ({ times: 0, limit: 1 }))
             entry.times++
             entry.limit = Math.max(entry.limit, allowed)
             const { times, limit } = entry
@@ -188,8 +187,7 @@ export const formerAddresses = law(
       afterInput(node, input, effects) {
         const { view, due } = beliefs
         const streams = effects.filter((effect) => effect.kind === 'open-stream')
-        const open = searches.get(view) ?? new Map<number, string>()
-        searches.set(view, open)
+        const open = searches.getOrInsertComputed(view, () => new Map<number, string>())
         if (due?.reason === 'rejoin')
           for (const { to, exchange, message } of streams) {
             check(isInquiry(message), node, () => `it sends its state to ${to} before receiving a reply from there`)

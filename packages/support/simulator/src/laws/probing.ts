@@ -80,8 +80,7 @@ export const probeFairness = law(
       afterInput(node, input) {
         const { view, touched, probe } = beliefs
         const followsRota = beliefs.policyOf(node).probeRota
-        const mine: Turns = turns.get(node.machine) ?? { count: 0, last: new Map() }
-        turns.set(node.machine, mine)
+        const mine: Turns = turns.getOrInsertComputed(node.machine, () => ({ count: 0, last: new Map() }))
         const isStable = touched.every(
           ({ before, after }) => before?.status === after?.status && before !== undefined && after !== undefined,
         )
@@ -117,8 +116,7 @@ export const probeVerdict = law(
     /** Counts of delivered but unread acks, by node and sequence number. */
     const unread = new Map<SimNode, Map<number, number>>()
     const count = (node: SimNode, seqNo: number, by: number): void => {
-      const acks = unread.get(node) ?? new Map<number, number>()
-      unread.set(node, acks)
+      const acks = unread.getOrInsertComputed(node, () => new Map<number, number>())
       const left = (acks.get(seqNo) ?? 0) + by
       if (left <= 0) acks.delete(seqNo)
       else acks.set(seqNo, left)

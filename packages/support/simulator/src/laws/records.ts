@@ -90,8 +90,7 @@ export const metadataOrder = law(
     const unordered = new Set<string>()
     const seen = new WeakMap<Machine, Map<string, number>>()
     const publish = ({ name, meta }: Member): void => {
-      const texts = published.get(name) ?? []
-      published.set(name, texts)
+      const texts = published.getOrInsert(name, [])
       const text = meta.join()
       if (texts.at(-1) !== text) texts.push(text)
     }
@@ -117,8 +116,7 @@ export const metadataOrder = law(
         if (claims.some((claim) => claim.type === 'alive' && claim.incarnation > incarnation)) unordered.add(name)
         const index = texts.lastIndexOf(after.meta.join())
         check(index >= 0, node, () => `${name} never published ${after.meta.join()}`)
-        const indices = seen.get(node.machine) ?? new Map<string, number>()
-        seen.set(node.machine, indices)
+        const indices = seen.getOrInsertComputed(node.machine, () => new Map<string, number>())
         const before = indices.get(name) ?? 0
         if (!unordered.has(name))
           check(index >= before, node, () => `the metadata of ${name} reverted from version ${before} to ${index}`)

@@ -110,8 +110,7 @@ export const confirmations = law(
           const episode = reference.records.get(accused)?.episode
           // The accuser is unknown if the reference model copied the suspicion from the machine.
           if (!episode || episode.isOpen) continue
-          const accusers = passedOn.get(episode) ?? new Set<string>()
-          passedOn.set(episode, accusers)
+          const accusers = passedOn.getOrInsertComputed(episode, () => new Set<string>())
           accusers.add(from)
           const echoes = beliefs.policyOf(node).echoAccusations ? 1 : 0
           const isFew = accusers.size <= episode.expected + 1 + echoes
@@ -161,8 +160,10 @@ export const refutation = promise(
     const begun = new WeakMap<Machine, Map<string, { atMs: number; life: number }>>()
     return {
       event(node, { type, member: { name, address } }) {
-        const suspicions = begun.get(node.machine) ?? new Map<string, { atMs: number; life: number }>()
-        begun.set(node.machine, suspicions)
+        const suspicions = begun.getOrInsertComputed(
+          node.machine,
+          () => new Map<string, { atMs: number; life: number }>(),
+        )
         const accused = beliefs.nodes.find((each) => each.name === name)
         const { tuning } = beliefs.setting
         const { worldMs } = beliefs

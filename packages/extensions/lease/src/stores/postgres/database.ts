@@ -38,9 +38,7 @@ export class Database {
   readonly #ending = new AbortController()
 
   static of(driver: Driver): Database {
-    const database = databases.get(driver) ?? new Database(driver)
-    databases.set(driver, database)
-    return database
+    return databases.getOrInsertComputed(driver, () => new Database(driver))
   }
 
   private constructor(driver: Driver) {

@@ -55,10 +55,9 @@ export class Table {
   #hasWritten = false
 
   static of(database: Database, name: string): Table {
-    const known = tables.get(database) ?? new Map<string, Table>()
-    const table = known.get(name) ?? new Table(database, name)
-    tables.set(database, known.set(name, table))
-    return table
+    return tables
+      .getOrInsertComputed(database, () => new Map())
+      .getOrInsertComputed(name, () => new Table(database, name))
   }
 
   private constructor(database: Database, name: string) {

@@ -267,9 +267,11 @@ export class Router {
   // Searching for a relay
 
   #target(member: string): Target {
-    const target = this.#targets.get(member) ?? { searchAtMs: -Infinity, failedSearches: 0, triedCount: 0 }
-    this.#targets.set(member, target)
-    return target
+    return this.#targets.getOrInsertComputed(member, () => ({
+      searchAtMs: -Infinity,
+      failedSearches: 0,
+      triedCount: 0,
+    }))
   }
 
   /**
