@@ -1,10 +1,10 @@
 /** The registrations that a member's `Ring` objects for one key share. */
 
 import type { Registration } from '../lifecycler/registration.ts'
+import type { AskPlaced } from '../moves/placed-fan-out.ts'
 import type { RingMoves } from '../moves/ring-moves.ts'
 import type { AskInstance } from '../options/ask-instance.ts'
 import type { RingInstanceOptions } from '../options/ring-options.ts'
-import type { PlacedCalls } from '../requests/placed.ts'
 
 /** The state of one instance id. Invariant: `instance` and `registration` are set together, by each join. */
 export interface InstanceSlot {
@@ -40,5 +40,5 @@ export interface RingHandles {
   /** Set if the member has messaging. It is called like a request, with the key as the body. */
   readonly openStream?: AskInstance | undefined
   /** Set if the member can move data, and call the replicas that a layout names. */
-  readonly handover?: (PlacedCalls & { moves(): RingMoves }) | undefined
+  readonly handover?: { moves(): RingMoves; readonly ask: AskPlaced } | undefined
 }

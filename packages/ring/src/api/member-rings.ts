@@ -284,7 +284,6 @@ export class MemberRings {
       const moves = this.#moves
       const handover: RingHandles['handover'] = moves && {
         moves: () => moves.of(key),
-        call: (placed) => moves.of(key).call(placed),
         ask: (to, name, body, time) =>
           request!(to.member, name, body, time, this.#ownedKeys.instanceKey(ring, to, to.terms)),
       }

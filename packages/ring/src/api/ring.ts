@@ -63,12 +63,15 @@ import {
   type RingInstanceOptions,
   type RingOptions,
 } from '../options/ring-options.ts'
+import type { EntrySource } from '../requests/entry-fan-out.ts'
+import { EntryFanOut } from '../requests/entry-fan-out.ts'
+import type { FanOut } from '../requests/fan-out.ts'
 import { type OwnerRequestOptions, requestFromOwner } from '../requests/owner-request.ts'
-import type { PlacedCalls } from '../requests/placed.ts'
+import type { ReplicaCall } from '../requests/replica-call.ts'
 import { assertCanCallReplicas } from '../requests/replica-conditions.ts'
 import { ReplicaMonitor } from '../requests/replica-monitor.ts'
-import { type ReplicaRpc, type ReplicaSource, replicaRpc } from '../requests/replica-requests.ts'
-import { RingSurvey, type SurveyedRing } from '../requests/ring-survey.ts'
+import { type ReplicaRpc, replicaRpc } from '../requests/replica-requests.ts'
+import { RingSurvey } from '../requests/ring-survey.ts'
 import { nodeSystem, type RingSystem } from '../system.ts'
 import { type InstanceSlot, InstanceSlots, type RingHandles } from './instance-slots.ts'
 import { leaveRing } from './leave-within.ts'
@@ -606,36 +609,30 @@ export class Ring {
 
   #replicaRpc<Definition extends RequestDefinition>(
     definition: Definition,
-    shard: ReplicaSource['select'] | undefined,
+    shard: EntrySource['select'] | undefined,
   ): ReplicaRpc<Definition> {
     if (!isRequestDefinition(definition))
       throw new RingError('OPTION_INVALID', `rpc() takes the result of defineRequest(), not ${shown(definition)}`)
     const { ask = missingAsk, captureBody, deaths } = this.#options
-    const ring = (): SurveyedRing => {
-      this.#assertOpen()
-      assertCanCallReplicas(this.#options)
-      return this.#survey.of(this.view())
-    }
     const { handover } = this.#handles
-    const placed = (): PlacedCalls | undefined => {
-      if (!this.#options.isDefined || !handover) return undefined
-      const view = this.view()
-      if (!handover.moves().isPlaced(view)) return undefined
+    const mayBeNew = (instance: InstanceView): boolean =>
+      instance.memberMark !== undefined && deaths?.isDead(instance) === false
+    const entries: EntrySource = { select: shard ?? ((view) => view), ask, mayBeNew, system: this.#system }
+    const fanOut = (call: ReplicaCall): FanOut => {
       this.#assertOpen()
+      const view = this.view()
+      if (!this.#options.isDefined || !handover?.moves().isPlaced(view)) {
+        assertCanCallReplicas(this.#options)
+        return new EntryFanOut(call, this.#survey.of(view), entries)
+      }
       this.#survey.assertHoldersAgree(view)
-      if (shard === undefined) return handover
+      if (shard === undefined) return handover.moves().fanOut(call, handover.ask)
       throw invalidCall(
         'shard.rpc()',
         `cannot call the ring ${this.key}, whose data follows the whole ring: use ring.rpc()`,
       )
     }
-    const mayBeNew = (instance: InstanceView): boolean =>
-      instance.memberMark !== undefined && deaths?.isDead(instance) === false
-    const select = shard ?? ((view) => view)
-    return replicaRpc(
-      { ring, select, placed, ask, captureBody, mayBeNew, monitor: this.#monitor, system: this.#system },
-      definition,
-    )
+    return replicaRpc({ fanOut, captureBody, monitor: this.#monitor }, definition)
   }
 
   #requestOwner<Answer>(
@@ -705,7 +702,7 @@ export class Ring {
     if (!Number.isInteger(size) || size < 0)
       throw new RingError('OPTION_INVALID', `size: must be a non-negative integer, not ${size}`)
     const { since } = options
-    const select: ReplicaSource['select'] = (ring, hasReadOnly) =>
+    const select: EntrySource['select'] = (ring, hasReadOnly) =>
       hasReadOnly ? ring.shardWithReadOnly(tenant, size, { since }) : ring.shard(tenant, size, { since })
     const view = select(this.view(), false)
     const rpc: TenantShard['rpc'] = (definition) => this.#replicaRpc(definition, select)

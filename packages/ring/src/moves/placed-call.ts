@@ -3,10 +3,9 @@
  * refuses it, the side that is behind catches up, and the call continues with the responses that it has.
  */
 import type { Disarm } from '@hearsay/runtime'
-import { codeOf, messageOf, shown } from '@hearsay/runtime/internal'
+import { type Cancellation, codeOf, messageOf, shown } from '@hearsay/runtime/internal'
 import { type ReplicaFailure, RingError } from '../errors.ts'
 import { isMistake } from '../options/ask-instance.ts'
-import type { PlacedRequest, PlacedResponse } from '../requests/placed.ts'
 import { OUTGOING } from './holder.ts'
 import type { RingLink } from './link.ts'
 import type { Placement, Replicas } from './placement.ts'
@@ -23,6 +22,33 @@ const RETRY_MS = 100
 const MIN_PAUSE_MS = 2
 /** Maximum number of instances in an error message. */
 const MAX_NAMED = 10
+
+export interface PlacedRequest {
+  /** The name of the request, for messages. */
+  readonly name: string
+  /** The hashes of the items' keys. Without them, the call is to all instances, or to `instance`. */
+  readonly tokens: readonly number[] | undefined
+  readonly instance?: string | undefined
+  /** Whether the replicas that are still copying a key can do without the request. */
+  readonly isRead: boolean
+  readonly startedAtMs: number
+  readonly timeoutMs: number
+  /** Cancels the requests. */
+  readonly cancellation: Cancellation
+  /** Sends one instance the items with these indexes. `terms` names the caller's layout. */
+  send(to: PlacedTarget, items: readonly number[], timeoutMs: number): Promise<unknown>
+}
+
+export interface PlacedTarget {
+  readonly id: string
+  readonly member: string
+  readonly terms: string
+}
+
+export interface PlacedResponse {
+  readonly instance: string
+  readonly answer: unknown
+}
 
 /** What has become of a request. `stopped` is tried again, and `failed` may have run. */
 type Outcome = 'sent' | 'stopped' | 'failed' | { readonly epoch: number }

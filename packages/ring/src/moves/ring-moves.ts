@@ -9,14 +9,15 @@ import {
 } from '../instances/stated-settings.ts'
 import type { RingView } from '../lookup/ring-view.ts'
 import type { JoinOptions, RingOptions } from '../options/ring-options.ts'
-import type { PlacedRequest, PlacedResponse } from '../requests/placed.ts'
+import type { FanOut } from '../requests/fan-out.ts'
+import type { ReplicaCall } from '../requests/replica-call.ts'
 import { Witness } from './founding.ts'
 import { Holder } from './holder.ts'
 import { FORGET_STALL_MS, MovingInstance } from './instance.ts'
 import { type MoveKind, seatOf } from './layout.ts'
 import { type MoveCounters, type MovesHost, RingLink } from './link.ts'
 import { runMove } from './mover.ts'
-import { PlacedCall } from './placed-call.ts'
+import { type AskPlaced, PlacedFanOut } from './placed-fan-out.ts'
 import type { InstanceRequest, MemberCalls, MemberRequest } from './protocol.ts'
 import { type InstanceRecord, newRecord, parseRecord } from './record.ts'
 
@@ -78,8 +79,8 @@ export class RingMoves {
     return this.#placedViews.get(view)!
   }
 
-  call(request: PlacedRequest): Promise<PlacedResponse[]> {
-    return new PlacedCall(this.#link, request).run()
+  fanOut(call: ReplicaCall, ask: AskPlaced): FanOut {
+    return new PlacedFanOut(call, this.#link, ask)
   }
 
   /** Reads the record of an instance's previous process. A damaged one counts as a new volume. */
