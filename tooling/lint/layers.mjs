@@ -1,10 +1,12 @@
 // Checks the layering rules of docs/contributing/architecture.md: imports point only where they may and form no cycle,
-// only system and socket files use clocks, randomness or the network, every index.ts is a list of re-exports, and the
-// apps only compose.
+// the core imports no extension, only system and socket files use clocks, randomness or the network, every
+// index.ts is a list of re-exports, and the apps only compose.
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { basename, join, relative } from 'node:path'
 import { root } from '../bootstrap/checkout.mjs'
+import { packageFolders } from '../bootstrap/package-folders.mjs'
+import { boundaryProblems } from './boundary.mjs'
 
 /**
  * The workspace packages that each package may import. Those under `type` are for type imports only. Every package may
@@ -16,7 +18,7 @@ const layers = {
   'packages/wire': { encoding: 'any' },
   'packages/transport': {},
   'packages/membership': { wire: 'any', transport: 'type' },
-  'packages/kv': { encoding: 'any', membership: 'type', messaging: 'type' },
+  'packages/kv': { encoding: 'any', membership: 'type' },
   'packages/ring': { encoding: 'any', kv: 'type' },
   'packages/extensions/messaging': { encoding: 'any', wire: 'any', transport: 'type', membership: 'any' },
   'packages/extensions/discovery': { wire: 'any', transport: 'any', membership: 'any' },
@@ -61,6 +63,7 @@ const layers = {
  * from the files directly in `src`. Of those, only the entry points may import from a folder.
  */
 const folders = {
+  'packages/support/runtime': ['collections', 'host', 'async', 'time', 'machines', 'logging', 'validation', 'member'],
   'packages/membership': [
     'types',
     'table',
@@ -144,7 +147,7 @@ const composingApps = ['apps/node', 'apps/daemon']
 /** What an app would need for a timer, a retry or a random choice of its own. */
 const ownTiming = /\.(arm|random)\(|\b(pause|backoff|sleep|randomUUID|randomBytes|randomInt|getRandomValues)\(/
 
-const problems = []
+const problems = boundaryProblems(packageFolders(root), layers)
 /** For each source file, the files of its package that it imports, also for types only. */
 const loads = new Map()
 for (const place of composingApps) {
@@ -175,8 +178,8 @@ function check(place, allowed, path) {
       loads.get(file).push(target)
       checkFolders(place, file, target)
     }
-    const ours = /^@hearsay\/([a-z-]+)/.exec(module)?.[1]
-    if (ours && ours !== place.split('/')[1]) {
+    const ours = /^@hearsay\/([a-z.-]+)/.exec(module)?.[1]
+    if (ours && ours !== basename(place)) {
       const rule = ours === 'runtime' ? 'any' : allowed[ours]
       if (!rule) problems.push(`${file}: ${place} may not import @hearsay/${ours}`)
       else if (rule === 'type' && !typeOnly)
@@ -197,7 +200,7 @@ function check(place, allowed, path) {
       if (found) problems.push(`${file}:${index + 1}: ${found[1]} belongs in a system file`)
     }
   }
-  if (/^[^/]+\/[^/]+\/src\/index\.ts$/.test(file)) {
+  if (file === `${place}/src/index.ts`) {
     const rest = withoutComments(text).replace(
       /export\s+(type\s+)?(\*|\{[^}]*\})(\s+as\s+\w+)?(\s+from\s+'[^']+')?;?/g,
       '',

@@ -1,16 +1,16 @@
 /** Decides which other members are meant to have this member's writes, whether or not they are listed. */
 import type { Member, MemberEvent, Memberlist } from '@hearsay/membership'
-import type { Messaging } from '@hearsay/messaging'
 import { runsHearsay } from '@hearsay/runtime/internal'
 import type { ClusterLink } from '../store/cluster-link.ts'
 import { MAX_MISSING_MEMBERS, type Peer } from '../sync/departures.ts'
+import type { StoreConnections } from './messaging-port.ts'
 
 /** How long the result of a dial is used. */
 const DIAL_VALID_MS = 2000
 
-type Connections = Pick<ReturnType<Messaging['connectStore']>, 'isReplaced'>
+type Connections = Pick<StoreConnections, 'isReplaced'>
 
-/** @internal Kept out of the declarations, because this package does not depend on membership and messaging. */
+/** @internal Kept out of the declarations, because this package does not depend on membership. */
 export class ExpectedMembers {
   // Invariants: `#isHearsayByPeer` never has this member, and is empty unless `#hasHadPeer`. `#probed` has at most
   // MAX_MISSING_MEMBERS names.

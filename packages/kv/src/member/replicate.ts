@@ -1,6 +1,5 @@
 /** `replicate`, the public call that attaches a store to a memberlist: its types, and the validation of its input. */
 import type { Memberlist } from '@hearsay/membership'
-import type { Messaging } from '@hearsay/messaging'
 import {
   assertOptions,
   type Checks,
@@ -15,6 +14,7 @@ import type { KvStore } from '../store/kv-store.ts'
 import type { KvDelegate } from '../types/delegate.ts'
 import { KvError } from '../types/errors.ts'
 import { invalidOptions } from '../types/options.ts'
+import type { StoreMessaging } from './messaging-port.ts'
 import { type NodeRole, type Replication, StoreReplication } from './store-replication.ts'
 
 /** Options of {@link replicate}. */
@@ -64,7 +64,7 @@ export function replicate(store: KvStore, options: ReplicateOptions): Replicatio
 }
 
 function messagingProblem(passed: object | undefined, { parts }: Memberlist): string | undefined {
-  const own = parts.messaging?.api as Messaging | undefined
+  const own = parts.messaging?.api as StoreMessaging | undefined
   if (passed && passed !== own) return 'messaging belongs to another memberlist. Pass new Messaging(memberlist).'
   return own?.isClosed ? 'messaging is closed. Close it only after the member has left.' : undefined
 }

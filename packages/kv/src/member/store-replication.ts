@@ -1,6 +1,5 @@
 /** The life cycle of a replicated store: attaching it, waiting for the seeds' state, and leaving the cluster. */
 import type { MemberEvent, Memberlist } from '@hearsay/membership'
-import type { Messaging } from '@hearsay/messaging'
 import {
   abortSignal,
   assertOptions,
@@ -19,6 +18,7 @@ import { KvError } from '../types/errors.ts'
 import { invalidOptions } from '../types/options.ts'
 import { register } from '../values/register.ts'
 import { ExpectedMembers } from './expected-members.ts'
+import type { StoreConnections, StoreMessaging } from './messaging-port.ts'
 import { isStorePair } from './shared-channel.ts'
 import { StoreLeave } from './store-leave.ts'
 
@@ -79,7 +79,7 @@ const noConnections: KvPeers = {
   send: () => Promise.reject(Object.assign(new Error('this member has no messaging'), { code: 'NOT_SUPPORTED' })),
 }
 
-/** @internal Kept out of the declarations, because this package does not depend on membership and messaging. */
+/** @internal Kept out of the declarations, because this package does not depend on membership. */
 export class StoreReplication implements Replication {
   readonly publish: Publishing['publish']
   readonly unpublish: Publishing['unpublish']
@@ -91,7 +91,7 @@ export class StoreReplication implements Replication {
   readonly #settings: Settings
   readonly #delegate: Required<KvDelegate>
   readonly #published: PublishedState
-  #connections: ReturnType<Messaging['connectStore']> | undefined
+  #connections: StoreConnections | undefined
   readonly #support: ReturnType<Memberlist['storeSupport']>
   readonly #expected: ExpectedMembers
   #isReady = false
@@ -162,7 +162,7 @@ export class StoreReplication implements Replication {
 
   #connect(): void {
     const [store, { memberlist, node }] = [this.#store, this.#settings]
-    const messaging = memberlist.parts.messaging?.api as Messaging | undefined
+    const messaging = memberlist.parts.messaging?.api as StoreMessaging | undefined
     if (messaging === undefined)
       return void memberlist.use({ onPing: ({ name }) => this.#expected.probeAnswered(name) })
     const channelOf = (member: string): Channel | undefined => connections.channelOf(member) as Channel | undefined

@@ -3,6 +3,7 @@
 
 import type { AdminNode, AdminNodeMetrics, MessagingCounters } from '@hearsay/admin/src/admin-node.ts'
 import type { KvStore } from '@hearsay/kv'
+import type { StoreConnections, StoreMessaging } from '@hearsay/kv/src/member/messaging-port.ts'
 import type { KvDelegate, KvHost, KvPeers } from '@hearsay/kv/src/types/delegate.ts'
 import type { Delegate, DelegateHost, Memberlist } from '@hearsay/membership'
 import type { Messaging } from '@hearsay/messaging'
@@ -16,6 +17,8 @@ declare function provides<Port, Provider extends Port>(
   ...missing: keyof Port extends keyof Provider ? [] : [Exclude<keyof Port, keyof Provider>]
 ): void
 
+provides<StoreMessaging, Messaging>()
+provides<StoreConnections['clocks'], ReturnType<Messaging['connectStore']>['clocks']>()
 provides<KvPeers, ReturnType<Messaging['connectStore']>['peers']>()
 // `replicate` adds the omitted members.
 provides<Omit<KvHost, 'peers' | 'isGossipOnly'>, DelegateHost>()
