@@ -6,7 +6,7 @@ import { defineConfig } from 'tsup'
 import { commands } from './tsup.commands.ts'
 
 // A second tsup configuration would run while this one cleans `dist`.
-export default defineConfig(library(['src/index.ts', 'src/internal.ts'], bundleCommands))
+export default defineConfig(library(['src/index.ts'], bundleCommands))
 
 async function bundleCommands(): Promise<void> {
   const { metafile } = await build(commands)

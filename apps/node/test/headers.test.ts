@@ -1,5 +1,5 @@
 // Goal: the headers of `request`, `notify` and `ring.request` reach the handler, and invalid ones fail the call.
-import { MAX_BODY_BYTES } from '@hearsay/messaging/internal'
+import { MAX_BODY_BYTES } from '@hearsay/messaging/src/wire/frames.ts'
 import { describe, expect, it } from 'vitest'
 import { cluster, soon } from './nodes.ts'
 

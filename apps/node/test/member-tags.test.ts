@@ -1,7 +1,7 @@
 // Goal: a member's tags are available from its first membership event, and do not interfere with other uses of
 // metadata. Method: nodes on a memory network. The expected metadata is written by hand from dskit's zone layout and
 // the MessagePack specification.
-import { decodeZoneMeta } from '@hearsay/membership/internal'
+import { decodeZoneMeta } from '@hearsay/membership/src/dissemination/zone-routing.ts'
 import { expect, it } from 'vitest'
 import { memoryNetwork, type NodeOptions, type TaggedMemberEvent } from '../src/index.ts'
 import { failure, soon, start } from './nodes.ts'

@@ -1,6 +1,6 @@
 // Goal: members exchange bytes, plain data and requests, and every failure is reported with a code.
 import { Memberlist } from '@hearsay/membership'
-import { MessagingCore } from '@hearsay/messaging/internal'
+import { MessagingCore } from '@hearsay/messaging/src/calls/core.ts'
 import { memoryNetwork } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
 import { cluster, soon, start } from './nodes.ts'

@@ -1,7 +1,7 @@
 // Goal: under the profiles serf and alertmanager, a node sends only what their members understand.
 // Method: nodes on a memory network. The interop tests have real agents and Alertmanagers.
 import { orSet } from '@hearsay/kv'
-import { changeKeys } from '@hearsay/serf/internal'
+import { changeKeys } from '@hearsay/serf/src/serf-member.ts'
 import { memoryNetwork } from '@hearsay/transport'
 import { Keyring } from '@hearsay/wire'
 import { expect, it } from 'vitest'

@@ -1,5 +1,5 @@
 // Goal: a node with a zone announces it as dskit does, keeps its own metadata, and gossips by zone.
-import { decodeZoneMeta } from '@hearsay/membership/internal'
+import { decodeZoneMeta } from '@hearsay/membership/src/dissemination/zone-routing.ts'
 import { memoryNetwork } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
 import type { NodeOptions } from '../src/options.ts'

@@ -1,4 +1,4 @@
-/** Internals for the other packages of hearsay, and for tests. They may change with every release. */
+/** Internals for the other packages of hearsay. They may change with every release. */
 
 export { isStorePair } from './member/shared-channel.ts'
 export { leaveChecks, type StoreMethods } from './member/store-replication.ts'
@@ -9,7 +9,6 @@ export {
   type EncodedPair,
   encodeFullState,
   encodePair,
-  encodeSnapshot,
   encodeSnapshotInSteps,
   type KvPair,
   LENGTH_BYTES,
@@ -19,8 +18,7 @@ export {
 export { concatLogs, EMPTY_LOG, isValidLog } from './replica/deletion-log.ts'
 export { LOG_PAIR } from './replica/stale-data.ts'
 export type { SavedStore, SavedValues } from './store/saved-store.ts'
-export { DEFAULT_BUCKETS_S, Histogram } from './telemetry/metrics.ts'
-export type { KvBroadcast } from './types/delegate.ts'
+export { Histogram } from './telemetry/metrics.ts'
 export { valueTypeProblems } from './types/options.ts'
 export type { StoreMember } from './types/store-files.ts'
 export { toJsonValue } from './values/msgpack.ts'

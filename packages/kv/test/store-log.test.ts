@@ -1,5 +1,5 @@
 // A store logs rejected values once a minute per reason, and identifies the wrong clock.
-import { LOG_PERIOD_MS, MAX_LOGGED_SUBJECTS } from '@hearsay/runtime/internal'
+import { LOG_PERIOD_MS, MAX_LOGGED_SUBJECTS } from '@hearsay/runtime/src/logging/process-warnings.ts'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { asUnixMs, KvStore, lastWriterMap, orSet, register } from '../src/index.ts'
 import { encodeFullState, encodePair } from '../src/internal.ts'

@@ -5,13 +5,12 @@
 
 export { runsHearsay } from '@hearsay/runtime/internal'
 export { alertmanagerRelay, alertmanagerStateRelay } from './api/alertmanager-relay.ts'
-export { assertKnownOptions, assertNoMemberFilter, assertNoSurplus, invalidCall } from './api/arguments.ts'
+export { assertKnownOptions, assertNoSurplus, invalidCall } from './api/arguments.ts'
 export { NodeView } from './api/node-view.ts'
 export { DEFAULT_GOODBYE_TIMEOUT_MS } from './api/shutdown.ts'
 export { isAlone, whileOthersListen } from './api/while-others-listen.ts'
 export { checkZone, zonePlace } from './api/zone-options.ts'
 export { MAX_SEARCHED_RELAYS } from './detection/relay-routes.ts'
-export { decodeZoneMeta } from './dissemination/zone-routing.ts'
 export type { PacketCarrier, PacketEndpoint } from './io/carried-packets.ts'
 export type { ConnectionHandler, MemberConnection } from './io/connections.ts'
 export { Delegates, delegateHost } from './io/delegates.ts'
@@ -21,12 +20,7 @@ export type { LinkMonitor } from './io/link-hints.ts'
 export { MergeDecisions } from './io/merge-decisions.ts'
 export * from './machine/machine.ts'
 export { Admission, admissionRemedies } from './options/admission.ts'
-export {
-  checkTags,
-  hasTags,
-  ownMeta,
-  tagsInMeta,
-} from './options/member-tags.ts'
+export { checkTags, hasTags, ownMeta, tagsInMeta } from './options/member-tags.ts'
 export { checkMemberName, memberlistChecks } from './options/options.ts'
 export { defaultName } from './options/system.ts'
 export { invalidSeeds, refusedSeeds, resolveSeed, seedProblem } from './seeds/resolve-seed.ts'
@@ -41,11 +35,9 @@ export type { MachineHooks } from './types/hooks.ts'
 export type { Effect, ExchangeId, Input, Outcome, RequestId, SeedOutcome } from './types/inputs-effects.ts'
 export { mixed } from './types/integer-hash.ts'
 export { Circle, hostOf, memberOf, statuses } from './types/members.ts'
-export type { MessagingPart, StorePart } from './types/parts.ts'
+export type { MessagingPart } from './types/parts.ts'
 export { noResearch, type Research } from './types/policy.ts'
-export { nameInUse } from './types/problems.ts'
 export {
-  MAX_MEMBERS,
   MAX_PING_PAYLOAD_BYTES,
   MAX_QUEUED_BYTES,
   MAX_QUEUED_ITEMS,

@@ -1,5 +1,5 @@
 // A message that is ignored for an incarnation near 2^32 is logged and counted with its sender.
-import { LOG_PERIOD_MS } from '@hearsay/runtime/internal'
+import { LOG_PERIOD_MS } from '@hearsay/runtime/src/logging/process-warnings.ts'
 import { encodePacket, encodeStreamMessage, type PacketMessage, Part } from '@hearsay/wire'
 import { expect, it } from 'vitest'
 import { ACCUSATION_CEILING } from '../src/types/tuning.ts'

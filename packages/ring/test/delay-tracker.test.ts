@@ -1,6 +1,7 @@
 // Goal: a member measures the delay of each beacon once, and never of its own. Method: one tracker on virtual time.
 import { asUnixMs } from '@hearsay/kv'
-import { DEFAULT_BUCKETS_S, Histogram } from '@hearsay/kv/internal'
+import { Histogram } from '@hearsay/kv/internal'
+import { DEFAULT_BUCKETS_S } from '@hearsay/kv/src/telemetry/metrics.ts'
 import { warningLogger } from '@hearsay/test-kit/simulation/loggers.ts'
 import { describe, expect, it } from 'vitest'
 import { DelayTracker, type DelayTrackerOptions } from '../src/api/delay-tracker.ts'

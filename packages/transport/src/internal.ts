@@ -1,4 +1,4 @@
-/** Internals for the other packages of hearsay, and for tests. They may change with every release. */
+/** Internals for the other packages of hearsay. They may change with every release. */
 
 export { advertiseAddressProblem, ipProblem, toldIpProblem } from './sockets/advertised-address.ts'
 export { defaultPort } from './sockets/bind-options.ts'

@@ -1,4 +1,4 @@
-/** Internals for the other packages of hearsay, and for tests. They may change with every release. */
+/** Internals for the other packages of hearsay. They may change with every release. */
 
 export { cidrProblem, isAddressText, mappedIp, parseIp } from './address.ts'
 export { encryptionOverheadBytes, isFrameTooLarge, keyFingerprint } from './encryption.ts'
@@ -7,7 +7,6 @@ export { decodeKey, keyProblem } from './key-text.ts'
 export { labelBytes, labelOverheadBytes } from './label.ts'
 export {
   MAX_COMPOUND_PARTS,
-  MAX_DECOMPRESSED_BYTES,
   MAX_FRAME_BYTES,
   MAX_HELLO_BYTES,
   MAX_KEYS,
@@ -16,7 +15,7 @@ export {
   MAX_STREAM_USER_BYTES,
 } from './limits.ts'
 export { decodeMemberTags, encodeMemberTags } from './member-tags.ts'
-export { MessageType, nameSize } from './messages.ts'
+export { nameSize } from './messages.ts'
 export { CHECKSUM_BYTES, COMPOUND_HEADER_BYTES, COMPOUND_PART_BYTES } from './packet.ts'
 export { PackedStates } from './push-pull-entries.ts'
 export { defaultVersions } from './schema.ts'

@@ -1,6 +1,7 @@
 /** The most expensive known inputs, one for each way in which work could grow faster than the input. */
 import { compressLzw, fromHex } from '@hearsay/encoding'
-import { MAX_DECOMPRESSED_BYTES, MessageType } from '@hearsay/wire/internal'
+import { MAX_DECOMPRESSED_BYTES } from '@hearsay/wire/src/limits.ts'
+import { MessageType } from '@hearsay/wire/src/messages.ts'
 import { bigEndian, compound, compress, compressWrapper, concat } from './forms.ts'
 
 /** One worst-case input. */

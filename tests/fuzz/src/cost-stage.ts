@@ -2,7 +2,7 @@
  * Checks upper bounds on the counted cost of one packet or stream. The known worst cases run first, then a sample of
  * generated inputs.
  */
-import { MAX_DECOMPRESSED_BYTES } from '@hearsay/wire/internal'
+import { MAX_DECOMPRESSED_BYTES } from '@hearsay/wire/src/limits.ts'
 import { connectionCosts } from './connection-cost.ts'
 import { type CostCase, packetCases, streamCases } from './cost-cases.ts'
 import { Finding } from './finding.ts'

@@ -2,7 +2,7 @@
  * Builds raw inputs without the production encoder: every MessagePack format, nested wrappers, and compression bombs.
  */
 import { compressLzw, compressSnappy, fromHex } from '@hearsay/encoding'
-import { MessageType } from '@hearsay/wire/internal'
+import { MessageType } from '@hearsay/wire/src/messages.ts'
 import type { Random } from './random.ts'
 
 /** Concatenates byte arrays. */

@@ -1,6 +1,6 @@
 /** Invariants that must hold for every datagram, regardless of its contents. */
 import { type DecodedPacket, type Drop, type PacketMessage, Part } from '@hearsay/wire'
-import { MAX_DECOMPRESSED_BYTES } from '@hearsay/wire/internal'
+import { MAX_DECOMPRESSED_BYTES } from '@hearsay/wire/src/limits.ts'
 import { Finding } from './finding.ts'
 import type { HostilePacket } from './packet-source.ts'
 import type { Subject } from './subject.ts'

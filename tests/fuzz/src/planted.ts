@@ -5,7 +5,7 @@
 import { ByteReader, DecodeError } from '@hearsay/encoding'
 import type { StreamHandler } from '@hearsay/transport'
 import { type DecodedPacket, decodePacket, StreamReader } from '@hearsay/wire'
-import { MessageType } from '@hearsay/wire/internal'
+import { MessageType } from '@hearsay/wire/src/messages.ts'
 import { runConnections } from './connection-stage.ts'
 import { runCosts } from './cost-stage.ts'
 import { Finding, type FindingKind } from './finding.ts'

@@ -1,6 +1,6 @@
 /** Invariants that must hold for every stream, regardless of its contents and chunk boundaries. */
 import { encodeStreamMessage, type StreamMessage, type StreamResult } from '@hearsay/wire'
-import { MAX_DECOMPRESSED_BYTES } from '@hearsay/wire/internal'
+import { MAX_DECOMPRESSED_BYTES } from '@hearsay/wire/src/limits.ts'
 import { Finding, type FindingKind } from './finding.ts'
 import type { HostileStream } from './stream-source.ts'
 import type { Subject } from './subject.ts'

@@ -1,6 +1,7 @@
 /** The members under test, and the invariants that must always hold for them. */
 import { lan, Memberlist, type MemberlistOptions, type Tuning } from '@hearsay/membership'
-import { MAX_MEMBERS, MAX_QUEUED_BYTES, MAX_QUEUED_ITEMS } from '@hearsay/membership/internal'
+import { MAX_QUEUED_BYTES, MAX_QUEUED_ITEMS } from '@hearsay/membership/internal'
+import { MAX_MEMBERS } from '@hearsay/membership/src/types/tuning.ts'
 import type { MemoryNetwork } from '@hearsay/transport'
 import { Finding } from './finding.ts'
 import { receivers } from './packet-source.ts'

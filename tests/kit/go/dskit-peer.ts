@@ -1,7 +1,7 @@
 /** A real dskit key-value store with a hash ring. */
 import { execFileSync, spawn } from 'node:child_process'
 import { decodeFullState, type KvPair } from '@hearsay/kv/internal'
-import type { ReplicaDescJson } from '@hearsay/ring/internal'
+import type { ReplicaDescJson } from '@hearsay/ring/src/mimir/ha-tracker.ts'
 import { memberPort, type Place } from '../namespaces/network.ts'
 import { goBinary } from './go-build.ts'
 import { GoPeer } from './go-peer.ts'

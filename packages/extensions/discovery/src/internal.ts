@@ -1,4 +1,4 @@
-/** Internals for the other packages of hearsay, and for tests. They may change with every release. */
+/** Internals for the other packages of hearsay. They may change with every release. */
 
 export { CountingResolver, type NameLookupMetrics } from './counting-resolver.ts'
 export { type FetchOptions, type Framing, fetchState, fetchStateAt, seedAddresses } from './fetch-state.ts'

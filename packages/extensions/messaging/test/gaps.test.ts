@@ -1,6 +1,7 @@
 // Goal: the gap for a process that never connected reaches that process, and not its successor.
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import type { MessagingCore, MessagingHost } from '../src/internal.ts'
+import type { MessagingCore } from '../src/calls/core.ts'
+import type { MessagingHost } from '../src/sessions/host.ts'
 import { encodeFrame } from '../src/wire/frames.ts'
 import { Members, text } from './members.ts'
 

@@ -1,7 +1,10 @@
 /** Members connected by in-memory streams that tests can break, stall and inspect. */
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
 import { Keyring } from '@hearsay/wire'
-import { type Body, type CoreOptions, MessagingCore, type MessagingHost } from '../src/internal.ts'
+import { MessagingCore } from '../src/calls/core.ts'
+import type { CoreOptions } from '../src/calls/options.ts'
+import type { MessagingHost } from '../src/sessions/host.ts'
+import type { Body } from '../src/wire/bodies.ts'
 import type { ChunkFrame, Frame, MessageFrame, ReceivedFrame } from '../src/wire/frames.ts'
 import { ReceivedMessages } from '../src/wire/received-messages.ts'
 

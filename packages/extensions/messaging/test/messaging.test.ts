@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import type { MessagingCore } from '../src/calls/core.ts'
 import type { RequestHandler } from '../src/calls/handlers.ts'
-import type { MessagingCore } from '../src/internal.ts'
 import { MAX_UNCONFIRMED_BYTES } from '../src/sessions/connection.ts'
 import { MAX_WAITING_BYTES } from '../src/sessions/outbox.ts'
 import { each, Members, text, textOf } from './members.ts'

@@ -2,11 +2,13 @@
 // in-memory members with a fake clock.
 import type { Lane } from '@hearsay/transport'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import type { MessagingCore, MessagingHost, MessagingSystem } from '../src/internal.ts'
+import type { MessagingCore } from '../src/calls/core.ts'
 import { PACKET_ACK_INTERVAL_MS, PACKET_STALL_MS } from '../src/sessions/connection.ts'
 import { Connections, MAX_PACKET_CONNECTIONS } from '../src/sessions/connections.ts'
+import type { MessagingHost } from '../src/sessions/host.ts'
 import { IDLE_MS, STALL_MS } from '../src/sessions/liveness.ts'
 import { MAX_FULLY_CONNECTED_MEMBERS, REDIAL_MS, REDIAL_UNSUPPORTED_MS } from '../src/sessions/packet-carrier.ts'
+import type { MessagingSystem } from '../src/system.ts'
 import { BatchWriter, MAX_CARRIED_PACKET_BYTES, readFrames } from '../src/wire/frames.ts'
 import { Members, text } from './members.ts'
 

@@ -1,9 +1,9 @@
 // Goal: every fault of a peer or an application is counted or yields a stable error code, and does not affect other
 // members. Method: in-memory members, with handwritten bytes injected into their streams.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import type { MessagingCore } from '../src/calls/core.ts'
 import type { RequestHandler } from '../src/calls/handlers.ts'
 import { MAX_HANDLED_BYTES } from '../src/calls/handlers.ts'
-import type { MessagingCore } from '../src/internal.ts'
 import { MAX_BATCH_BYTES } from '../src/wire/batches.ts'
 import { MAX_BODY_BYTES } from '../src/wire/frames.ts'
 import { Members, text } from './members.ts'

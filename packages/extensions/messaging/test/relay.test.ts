@@ -3,7 +3,8 @@
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
 import { Keyring } from '@hearsay/wire'
 import { expect, it, onTestFinished } from 'vitest'
-import { MessagingCore, type MessagingHost } from '../src/internal.ts'
+import { MessagingCore } from '../src/calls/core.ts'
+import type { MessagingHost } from '../src/sessions/host.ts'
 import { MAX_RELAYED_CONNECTIONS, MAX_RELAYED_CONNECTIONS_PER_MEMBER } from '../src/sessions/relaying/relay.ts'
 import { MAX_OPENING_HOPS } from '../src/sessions/relaying/router.ts'
 

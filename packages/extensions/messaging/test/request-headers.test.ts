@@ -1,6 +1,6 @@
 // Goal: headers belong to exactly one request. Method: in-memory members.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { MessagingCore } from '../src/internal.ts'
+import type { MessagingCore } from '../src/calls/core.ts'
 import { readFrames } from '../src/wire/frames.ts'
 import { requestHeaders } from '../src/wire/request-headers.ts'
 import { Members, text, textOf } from './members.ts'

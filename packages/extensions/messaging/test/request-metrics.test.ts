@@ -1,8 +1,8 @@
 // Goal: requests are counted and timed by name on both sides, and no caller can make the number of names grow without
 // bound. Method: members in memory with a clock that only the handlers advance.
 import { afterEach, beforeEach, expect, it } from 'vitest'
+import type { MessagingCore } from '../src/calls/core.ts'
 import type { RequestMetrics } from '../src/index.ts'
-import type { MessagingCore } from '../src/internal.ts'
 import { nodeSystem } from '../src/system.ts'
 import { MAX_MEASURED_REQUEST_NAMES } from '../src/telemetry/request-metrics.ts'
 import { Members, text } from './members.ts'

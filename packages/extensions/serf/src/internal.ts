@@ -1,3 +1,3 @@
-/** Internals for the other packages of hearsay, and for tests. They may change with every release. */
+/** Internals for the other packages of hearsay. They may change with every release. */
 
-export { changeKeys, type SerfListeners, SerfMember, type SerfNode } from './serf-member.ts'
+export { type SerfListeners, SerfMember, type SerfNode } from './serf-member.ts'

@@ -1,7 +1,4 @@
-/**
- * The interface between a store and membership. `@hearsay/membership` declares the same; neither package imports the
- * other.
- */
+/** The interface between a store and a membership layer. `@hearsay/membership` declares the same for its side. */
 import type { AnyValueType } from './value-type.ts'
 
 /** Why a change left the gossip queue. */

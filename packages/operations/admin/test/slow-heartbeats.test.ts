@@ -1,6 +1,6 @@
 // Tests which live members count as evidence that an instance with a stale heartbeat is running.
 import { createNode, memoryNetwork, ringDesc } from '@hearsay/node'
-import { markOfMember } from '@hearsay/ring/internal'
+import { markOfMember } from '@hearsay/ring/src/instances/marks.ts'
 import { expect, it, vi } from 'vitest'
 import { isOwnClockSuspect } from '../src/checks/clock-checks.ts'
 import { whyNotForgettable } from '../src/checks/forget-rule.ts'

@@ -1,5 +1,7 @@
 /** Collects what each command, page and API route reports about the rings of one cluster, in comparable form. */
-import type { Finding, FindingJson, LookupJson, OverviewJson, RingJson, RingSummaryJson } from '@hearsay/admin/internal'
+import type { Finding, LookupJson, RingJson, RingSummaryJson } from '@hearsay/admin/internal'
+import type { OverviewJson } from '@hearsay/admin/src/overview/overview.ts'
+import type { FindingJson } from '@hearsay/admin/src/overview/ring-findings.ts'
 import { fetchApi } from '@hearsay/test-kit/processes/http-api.ts'
 import { hearsay } from './hearsay-command.ts'
 

@@ -1,6 +1,6 @@
 /** Runs the command `hearsay` in this process. */
 import { EventEmitter } from 'node:events'
-import { command } from '@hearsay/daemon/internal'
+import { command } from '@hearsay/daemon/src/command.ts'
 
 export interface CommandResult {
   readonly status: number

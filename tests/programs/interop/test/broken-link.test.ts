@@ -1,8 +1,8 @@
 // Goal: `hearsay doctor` and the live page name a broken link until it heals. Method: three nodes on loopback, once
 // with TLS. The transports of one pair refuse to dial each other.
 import { createAdmin } from '@hearsay/admin'
-import type { OverviewJson } from '@hearsay/admin/internal'
 import { verdict } from '@hearsay/admin/page/verdict.ts'
+import type { OverviewJson } from '@hearsay/admin/src/overview/overview.ts'
 import { createNode } from '@hearsay/node'
 import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
 import { type TlsOptions, tcpTransport } from '@hearsay/transport'

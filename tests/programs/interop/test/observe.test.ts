@@ -2,7 +2,7 @@
 // memberlist, dskit and Serf members, whose tables and logs are compared before and after.
 
 import { EventEmitter } from 'node:events'
-import { command } from '@hearsay/daemon/internal'
+import { command } from '@hearsay/daemon/src/command.ts'
 import { observe } from '@hearsay/node'
 import { DskitPeer } from '@hearsay/test-kit/go/dskit-peer.ts'
 import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'

@@ -2,7 +2,7 @@
 // commands with invalid values; random cases, complete and with each field missing.
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
-import { faultKinds } from '@hearsay/simulator/internal'
+import { faultKinds } from '@hearsay/simulator/src/faults/plan.ts'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { readCaseText } from '../src/command-line/case-text.ts'
 import { UsageError } from '../src/command-line/usage-error.ts'

@@ -1,6 +1,6 @@
 // Goal: a call that crosses the close of an idle connection is delivered once. Method: a pair on virtual time. One run
 // finds the moment of the close, and its repetitions each add a call near that moment.
-import { MessagingCore } from '@hearsay/messaging/internal'
+import { MessagingCore } from '@hearsay/messaging/src/calls/core.ts'
 import { World } from '@hearsay/simulator'
 import { varied } from '@hearsay/test-kit/simulation/seeds.ts'
 import { advance, finish, runUntil } from '@hearsay/test-kit/simulation/time.ts'

@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Merged, UnixMs } from '@hearsay/kv'
 import { InstanceDesc, InstanceState, RingDesc, ringDesc } from '@hearsay/ring'
-import { mergeRings } from '@hearsay/ring/internal'
+import { mergeRings } from '@hearsay/ring/src/instances/merge-and-tombstones.ts'
 import { Chance } from '@hearsay/test-kit/chance.ts'
 import type { RingOracle } from '../ring-oracle.ts'
 

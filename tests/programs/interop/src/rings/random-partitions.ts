@@ -7,7 +7,9 @@ import {
   PartitionState,
   RingDesc,
 } from '@hearsay/ring'
-import { OwnerState, owner, ownerName, partition, partitionTokens } from '@hearsay/ring/internal'
+import { OwnerState } from '@hearsay/ring/internal'
+import { owner, ownerName, partition } from '@hearsay/ring/src/partitions/partition-ring-desc.ts'
+import { partitionTokens } from '@hearsay/ring/src/tokens/tokens.ts'
 import type { Chance } from '@hearsay/test-kit/chance.ts'
 
 /** A ring of partitions and one of instances. */

@@ -1,7 +1,7 @@
 /** Compares the token lists from dskit's and hearsay's generators. */
 import { isDeepStrictEqual } from 'node:util'
 import { GoRandom, randomTokens, spreadMinimizingTokens } from '@hearsay/ring'
-import { reduceSeed } from '@hearsay/ring/internal'
+import { reduceSeed } from '@hearsay/ring/src/lookup/shuffle-shards.ts'
 import type { Chance } from '@hearsay/test-kit/chance.ts'
 import type { RingOracle } from '../ring-oracle.ts'
 

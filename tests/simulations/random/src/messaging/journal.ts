@@ -1,7 +1,7 @@
 /** Records the sends, deliveries and responses of one run, and checks the messaging invariants. */
 
 import type { Violation, World } from '@hearsay/simulator'
-import { MAX_VIOLATIONS } from '@hearsay/simulator/internal'
+import { MAX_VIOLATIONS } from '@hearsay/simulator/src/laws/checker.ts'
 import { DIAL_MS, type Process } from './network.ts'
 
 /** The description of each invariant, by name. */

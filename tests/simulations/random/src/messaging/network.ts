@@ -2,7 +2,9 @@
  * Processes connected by streams on virtual time. As with TCP, written data may still arrive after the connection was
  * abandoned.
  */
-import type { MemberConnection, MessagingHost, MessagingSystem } from '@hearsay/messaging/internal'
+import type { MemberConnection } from '@hearsay/membership/src/io/connections.ts'
+import type { MessagingHost } from '@hearsay/messaging/src/sessions/host.ts'
+import type { MessagingSystem } from '@hearsay/messaging/src/system.ts'
 import type { World } from '@hearsay/simulator'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
 

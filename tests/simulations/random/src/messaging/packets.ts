@@ -1,5 +1,7 @@
 /** Stands in for membership in one process: sends probes and gossip beside the other traffic, and answers probes. */
-import type { MessagingHost, PacketEndpoint } from '@hearsay/messaging/internal'
+
+import type { PacketEndpoint } from '@hearsay/membership/src/io/carried-packets.ts'
+import type { MessagingHost } from '@hearsay/messaging/src/sessions/host.ts'
 import type { Journal } from './journal.ts'
 import type { Process } from './network.ts'
 

@@ -1,5 +1,9 @@
 /** Runs one messaging case with production code on virtual time, and checks all invariants. */
-import { type Body, MessagingCore, type MessagingHost, type RetainedCall } from '@hearsay/messaging/internal'
+
+import { MessagingCore } from '@hearsay/messaging/src/calls/core.ts'
+import type { RetainedCall } from '@hearsay/messaging/src/sessions/call.ts'
+import type { MessagingHost } from '@hearsay/messaging/src/sessions/host.ts'
+import type { Body } from '@hearsay/messaging/src/wire/bodies.ts'
 import { type Violation, World } from '@hearsay/simulator'
 import { Keyring } from '@hearsay/wire'
 import type { MessagingCase, RequestName, Step } from './case.ts'

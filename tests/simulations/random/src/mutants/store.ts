@@ -1,5 +1,5 @@
 /** Mutants of the key-value store, each with the scripted test that kills it. */
-import type { KvBroadcast } from '@hearsay/kv/internal'
+import type { KvBroadcast } from '@hearsay/kv/src/types/delegate.ts'
 import type { TestedMutant } from './killing-tests.ts'
 import { argument, code, condition, drop, leftOf, operator, value } from './mutant.ts'
 

@@ -1,7 +1,8 @@
 /** One writer in one cluster of stores with Mimir's defaults. */
 import { asUnixMs, KvStore } from '@hearsay/kv'
 import { mimir } from '@hearsay/membership'
-import { type Beacons, beacon, DELAY_TRACKER_KEY, propagationDelayTracker } from '@hearsay/ring/internal'
+import { propagationDelayTracker } from '@hearsay/ring/internal'
+import { type Beacons, beacon, DELAY_TRACKER_KEY } from '@hearsay/ring/src/mimir/beacons.ts'
 import { type DelayModel, logNormal, type SimProcess } from '@hearsay/simulator'
 import { formed } from '../profiles/formed.ts'
 import type { ProfileName } from '../profiles/profile.ts'

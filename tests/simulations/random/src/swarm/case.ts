@@ -1,7 +1,8 @@
 /** Generates a swarm case from a seed. A case is plain data, so that it can be printed, stored, shrunk and replayed. */
 import { lan, local, type Tuning, wan } from '@hearsay/membership'
 import { type FaultKind, type FaultPlan, randomPlan, World } from '@hearsay/simulator'
-import { detectionBoundMs, fairKinds, healedAt, reunionBoundMs } from '@hearsay/simulator/internal'
+import { fairKinds, healedAt } from '@hearsay/simulator/src/faults/plan.ts'
+import { detectionBoundMs, reunionBoundMs } from '@hearsay/simulator/src/laws/checker.ts'
 
 /** The policies that members can follow: hearsay's, memberlist's, or a mix of both. */
 export const profiles = ['improved', 'faithful', 'mixed'] as const

@@ -1,5 +1,7 @@
 /** Formats the results of a swarm as tables. */
-import { allLaws, faultLabels } from '@hearsay/simulator/internal'
+
+import { faultLabels } from '@hearsay/simulator/src/faults/counts.ts'
+import { allLaws } from '@hearsay/simulator/src/laws/all.ts'
 import type { SwarmResults } from './results.ts'
 
 /** Lists the faults that never occurred, and the invariants that were never evaluated. */

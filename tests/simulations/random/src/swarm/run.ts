@@ -1,5 +1,5 @@
 /** Runs one seed of the swarm, in a worker or for a replay. */
-import { determinism } from '@hearsay/simulator/internal'
+import { determinism } from '@hearsay/simulator/src/laws/all.ts'
 import { type Case, type CaseOptions, drawCase } from './case.ts'
 import { type TrialOptions, type TrialResult, trial } from './trial.ts'
 

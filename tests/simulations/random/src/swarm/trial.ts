@@ -10,7 +10,11 @@ import {
   type SimNode,
   type Violation,
 } from '@hearsay/simulator'
-import { Acquaintances, allLaws, FaultCounts, isUp, tellSeeds } from '@hearsay/simulator/internal'
+import { FaultCounts } from '@hearsay/simulator/src/faults/counts.ts'
+import { Acquaintances } from '@hearsay/simulator/src/faults/forecast.ts'
+import { tellSeeds } from '@hearsay/simulator/src/faults/injection.ts'
+import { allLaws } from '@hearsay/simulator/src/laws/all.ts'
+import { isUp } from '@hearsay/simulator/src/node.ts'
 import { type Case, endOfCase, type Profile, tuningOf } from './case.ts'
 
 /** The result of a run. */

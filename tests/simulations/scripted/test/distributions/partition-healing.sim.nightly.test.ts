@@ -2,7 +2,7 @@
 // options. Method: simulated clusters are cut in two for 90 s, which is longer than failed members are remembered.
 // `rejoin.test.ts` has the exact tests.
 import { Cluster } from '@hearsay/simulator'
-import { isUp } from '@hearsay/simulator/internal'
+import { isUp } from '@hearsay/simulator/src/node.ts'
 import { varied } from '@hearsay/test-kit/simulation/seeds.ts'
 import { expect, it } from 'vitest'
 import { overSeeds, percentile } from './measure.ts'
