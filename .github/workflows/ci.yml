@@ -18,7 +18,7 @@ jobs:
         run: |
           apt-get update
           apt-get install -y --no-install-recommends ca-certificates git netbase procps
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: { fetch-depth: 0 }
       - uses: ./.github/actions/prerequisites
       - run: bash .ci/run
@@ -37,9 +37,9 @@ jobs:
         shell: ${{ matrix.shell }}
         working-directory: My Projects/hearsay
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: { path: My Projects/hearsay }
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with: { node-version: 26, package-manager-cache: false }
       - run: npm run demo -- --once
       - run: npm test

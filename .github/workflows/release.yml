@@ -13,9 +13,9 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       # Its cache would need pnpm, which is not installed yet.
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with: { node-version: 26, package-manager-cache: false }
       # Also installs the dependencies.
       - run: npm test
@@ -31,20 +31,20 @@ jobs:
       id-token: write
     steps:
       # Fetches every branch, so that the packed branches continue from their last commits.
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: { fetch-depth: 0 }
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with: { node-version: 26, package-manager-cache: false }
       - run: npm install --global npm@12 "$(node -p "require('./package.json').packageManager")"
       - run: pnpm install --frozen-lockfile
       # What a git URL with #packed installs: docs/install.md.
       - run: pnpm run pack --branch packed && git push origin 'refs/heads/packed*:refs/heads/packed*'
-      - uses: changesets/action@v1
+      # Pushes a tag and creates a GitHub release for each package that Changesets lists in $CHANGESETS_OUTPUT.
+      - uses: changesets/action@v2
         with:
-          version: pnpm run version-packages
-          publish: pnpm run release
-          title: "Release"
+          version-script: pnpm run version-packages
+          publish-script: pnpm run release
+          pr-title: Release
         env:
-          GITHUB_TOKEN: ${{ secrets.GITHUB_TOKEN }}
           # npm rejects provenance from a repository that is not public.
           NPM_CONFIG_PROVENANCE: ${{ github.event.repository.visibility == 'public' }}

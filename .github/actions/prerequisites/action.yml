@@ -7,9 +7,9 @@ runs:
     - run: chown root:root .
       shell: bash
     # Its cache would need pnpm, which is not installed yet.
-    - uses: actions/setup-node@v5
+    - uses: actions/setup-node@v7
       with: { node-version: 26, package-manager-cache: false }
-    - uses: actions/setup-go@v6
+    - uses: actions/setup-go@v7
       with: { go-version: "1.27", cache: false }
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with: { micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none, generate-run-shell: false }
