@@ -19,27 +19,4 @@ export interface Break {
   readonly edits?: readonly Edit[]
 }
 
-export const BREAKS: readonly Break[] = [
-  { changeset: 'node-26' },
-  { changeset: 'jest-transforms-hono' },
-  { changeset: 'unsaved-writes-fail-the-leave' },
-  { changeset: 'update-gets-its-own-copy' },
-  { changeset: 'start-waits-for-the-store' },
-  { changeset: 'backup-needs-the-store' },
-  { changeset: 'flush-timeout-limits-the-handover' },
-  { changeset: 'deletions-are-writes' },
-  { changeset: 'replica-calls-need-equal-settings' },
-  { changeset: 'quorums-need-own-replicas' },
-  { changeset: 'kept-entries-need-a-data-dir' },
-  { changeset: 'changes-state-their-keys' },
-  { changeset: 'streams-replace-connect' },
-  { changeset: 'one-seed-joiner' },
-  {
-    changeset: 'invalid-seeds-fail-the-start',
-    edits: [{ file: 'docs/reference/membership.md', before: '?? []), ...saved],', after: '?? []), () => saved],' }],
-  },
-  { changeset: 'unset-variables-fail-the-start' },
-  { changeset: 'directories-follow-their-member' },
-  { changeset: 'methods-keep-the-state-plain' },
-  { changeset: 'wrappers-spread-the-storage' },
-]
+export const BREAKS: readonly Break[] = []

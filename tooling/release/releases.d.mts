@@ -10,6 +10,7 @@
  * - `459834f2`, `c45f64cc`: none.
  * - `09d4d519`: the ring mark "kept".
  * - `0606ba66`: the cluster record of a `dataDir`, saved changes of key files, backups, and ring settings.
+ * - `9e50f358`: the `replicas/` records of a `dataDir`, and the ring marks of `handover` and of paused heartbeats.
  */
 export type Release =
   | '607bccd'
@@ -22,6 +23,7 @@ export type Release =
   | 'c45f64cc'
   | '09d4d519'
   | '0606ba66'
+  | '9e50f358'
 export declare const COMMITS: Readonly<Record<Release, string>>
 export declare const DATA_WRITERS: readonly Release[]
 export declare const RELEASE: Release

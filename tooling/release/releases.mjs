@@ -16,6 +16,7 @@ export const COMMITS = {
   c45f64cc: 'c45f64cc1ad931b628e2ede7c3124ef6524444ba',
   '09d4d519': '09d4d5194ffc1b1424392e872d9539c977309ef2',
   '0606ba66': '0606ba6630a75491b5a4458d97ba9290c4ee6545',
+  '9e50f358': '9e50f358563ec265985f3bcb6e59bb23ea8571cb',
 }
 
 export const DATA_WRITERS = Object.keys(COMMITS)

@@ -8,7 +8,7 @@ import { KvStore, register, replicate } from '@hearsay/kv'
 import { Memberlist } from '@hearsay/membership'
 import * as today from '@hearsay/node'
 import { DataDir } from '@hearsay/persistence'
-import { DATA_WRITERS, importReleased, RELEASE, writersSince } from '@hearsay/test-kit/releases.ts'
+import { DATA_WRITERS, importReleased, RELEASE, type Release, writersSince } from '@hearsay/test-kit/releases.ts'
 import { Keyring } from '@hearsay/wire'
 import { expect, it, onTestFinished } from 'vitest'
 
@@ -153,10 +153,11 @@ it.each([...writersSince('0606ba66').map((writer) => [writer, 'today'] as const)
 )
 
 const currentParts = { DataDir, Keyring, KvStore, Memberlist, register, replicate }
-const releasedParts: typeof currentParts = Object.assign(
-  {},
-  ...(await Promise.all(['wire', 'membership', 'kv', 'persistence'].map((name) => importReleased(RELEASE, name)))),
-)
+const partsOf = async (release: Release): Promise<typeof currentParts> =>
+  Object.assign(
+    {},
+    ...(await Promise.all(['wire', 'membership', 'kv', 'persistence'].map((name) => importReleased(release, name)))),
+  )
 
 /** Runs a composed member that adds one key, and resolves with the number of keys that it started with. */
 async function runComposed(
@@ -184,28 +185,42 @@ async function runComposed(
   return count
 }
 
-it.each([
-  ['never passes its label and keys', false, false],
-  ['passes its label and keys', true, true],
-  ['passes its label and keys only to the release', true, false],
-])('the directory of a composed member that %s survives upgrades and rollbacks', async (_, toRelease, toCurrent) => {
-  const path = await directory()
-  for (const count of [0, 2]) {
-    expect(await runComposed(releasedParts, path, 'blue', 1, toRelease)).toBe(count)
-    expect(await runComposed(currentParts, path, 'blue', 1, toCurrent)).toBe(count + 1)
-    for (const [label, keyByte] of [
-      ['green', 1],
-      ['blue', 2],
-    ] as const)
-      await expect(runComposed(currentParts, path, label, keyByte, toCurrent)).rejects.toMatchObject({
-        code: 'DATA_DIR_FOREIGN',
-      })
-  }
-})
+it.each(
+  writersSince('0606ba66').flatMap(
+    (writer) =>
+      [
+        [writer, 'never passes its label and keys', false, false],
+        [writer, 'passes its label and keys', true, true],
+        [writer, 'passes its label and keys only before the upgrade', true, false],
+      ] as const,
+  ),
+)(
+  'the directory of a composed member of %s that %s survives upgrades and a rollback',
+  async (writer, _, toRelease, toCurrent) => {
+    const path = await directory()
+    for (const [count, version] of [
+      [0, writer],
+      [2, RELEASE],
+    ] as const) {
+      expect(await runComposed(await partsOf(version), path, 'blue', 1, toRelease)).toBe(count)
+      expect(await runComposed(currentParts, path, 'blue', 1, toCurrent)).toBe(count + 1)
+      for (const [label, keyByte] of [
+        ['green', 1],
+        ['blue', 2],
+      ] as const)
+        await expect(runComposed(currentParts, path, label, keyByte, toCurrent)).rejects.toMatchObject({
+          code: 'DATA_DIR_FOREIGN',
+        })
+    }
+  },
+)
 
-it("a directory that the release's node wrote without keys is refused by a node with keys", async () => {
-  const dataDir = await directory()
-  await run(released, dataDir, 'developer')
-  const options = { transport: today.memoryNetwork(), dataDir, encryptionKeys: [new Uint8Array(16)] }
-  await expect(today.createNode(options)).rejects.toMatchObject({ code: 'DATA_DIR_FOREIGN' })
-})
+it.each(writersSince('0606ba66'))(
+  'a directory that a node of %s wrote without keys is refused by a node with keys',
+  async (writer) => {
+    const dataDir = await directory()
+    await run(await importReleased<Version>(writer, 'node'), dataDir, 'developer')
+    const options = { transport: today.memoryNetwork(), dataDir, encryptionKeys: [new Uint8Array(16)] }
+    await expect(today.createNode(options)).rejects.toMatchObject({ code: 'DATA_DIR_FOREIGN' })
+  },
+)

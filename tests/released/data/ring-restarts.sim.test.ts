@@ -48,9 +48,9 @@ it.each(DATA_WRITERS)('a new host name gets the tokens from the files of %s', as
   expect(await run(today, 'new', { hasHostId: true })).toEqual(before)
 })
 
-// The first two commits cannot run on virtual time. 09d4d519 added the mark "kept".
+// The first two commits cannot run on virtual time. 09d4d519 added the mark "kept", and 0606ba66 the settings.
 const WRITERS = writersSince('addca39').flatMap((writer) =>
-  writer === '09d4d519' || writer === RELEASE ? [writer] : nightlyOnly(writer),
+  ['09d4d519', '0606ba66', RELEASE].includes(writer) ? [writer] : nightlyOnly(writer),
 )
 
 describe.each(WRITERS)('after an upgrade from %s', (release) => {
@@ -108,19 +108,22 @@ it.each([...writersSince('0606ba66').map((writer) => [writer, 'today'] as const)
   },
 )
 
-it("the release's kept entries outlast a full stop, and a forgotten one does not return from its snapshot", async () => {
-  const hosts = new Hosts()
-  const start = (version: Version, host: number) => hosts.start(version, host, `m${host}`, {}, true)
-  const idsOf = ({ ring }: { ring: today.Ring }) => Object.keys(tokensById(ring))
-  for (const member of [await start(RELEASE, 0), await start(RELEASE, 1), await start(RELEASE, 2)]) await member.crash()
-  await hosts.wait(600_000)
-  const seed = await start('today', 0)
-  const upgraded = await start('today', 1)
-  expect(idsOf(seed)).toEqual(['m0', 'm1', 'm2'])
-  await upgraded.crash()
-  await hosts.finish(seed.ring.forget('m2'))
-  await hosts.wait(600_000)
-  const rolledBack = await start(RELEASE, 1)
-  await hosts.wait(120_000)
-  for (const member of [seed, rolledBack]) expect(idsOf(member)).toEqual(['m0', 'm1'])
-})
+it.each(writersSince('0606ba66'))(
+  'the kept entries of %s outlast a full stop, and a forgotten one does not return',
+  async (writer) => {
+    const hosts = new Hosts()
+    const start = (version: Version, host: number) => hosts.start(version, host, `m${host}`, {}, true)
+    const idsOf = ({ ring }: { ring: today.Ring }) => Object.keys(tokensById(ring))
+    for (const member of [await start(writer, 0), await start(writer, 1), await start(writer, 2)]) await member.crash()
+    await hosts.wait(600_000)
+    const seed = await start('today', 0)
+    const upgraded = await start('today', 1)
+    expect(idsOf(seed)).toEqual(['m0', 'm1', 'm2'])
+    await upgraded.crash()
+    await hosts.finish(seed.ring.forget('m2'))
+    await hosts.wait(600_000)
+    const rolledBack = await start(RELEASE, 1)
+    await hosts.wait(120_000)
+    for (const member of [seed, rolledBack]) expect(idsOf(member)).toEqual(['m0', 'm1'])
+  },
+)

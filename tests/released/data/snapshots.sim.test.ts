@@ -14,7 +14,7 @@ import { describe, expect, it } from 'vitest'
 import { MixedCluster } from '../mixed-cluster.ts'
 
 const WRITERS = await Promise.all(
-  ([...nightlyOnly('9c2d927', '8a3fc914', '459834f2', 'c45f64cc', '09d4d519'), RELEASE] as const).map(
+  ([...nightlyOnly('9c2d927', '8a3fc914', '459834f2', 'c45f64cc', '09d4d519'), '0606ba66', RELEASE] as const).map(
     async (release) => [release, await importReleased<typeof today>(release, 'node')] as const,
   ),
 )

@@ -34,7 +34,10 @@ const createServer: typeof import('node:http').createServer
 const rateLimit: typeof import('express-rate-limit').rateLimit
 const describe: typeof import('node:test').describe
 const it: typeof import('node:test').it
+const store: ReturnType<typeof import('@hearsay/node').defineRing>
+const put: ReturnType<typeof import('@hearsay/node').defineRequest<any, any>>, get: typeof put
 // The reader's own code.
+const encryptionKeys: string, join: string[], key: string, events: any, isNewer: any, mount: any, openStorage: any, rebuild: any
 const app: any, doTheJob: any, myState: any, myTransport: any, myType: any, postgres: any, rooms: any, Y: any
 const accountId: string, charge: any, limit: number, limiter: any, path: string, payment: any, thumbnail: any
 `
@@ -44,9 +47,13 @@ const IMPLICIT_ANY = /: error TS70(05|06|08|17|19|31|34|53):/
 
 /** Lines of JavaScript that fail a strict check with the release's own packages too. */
 const UNRELATED_ERRORS: readonly string[] = [
-  // These import modules of the reader's own project.
-  'docs-frameworks.md-1.js(3,',
-  'docs-frameworks.md-4.js(3,',
+  // These import modules of the reader's own project, or Express.
+  'docs-frameworks.md-2.js(3,',
+  'docs-frameworks.md-2.js(4,',
+  'docs-frameworks.md-3.js(4,',
+  'docs-frameworks.md-4.js(5,',
+  'docs-frameworks.md-5.js(3,',
+  'docs-replicated-store.md-3.js(3,',
   'docs-replicated-writes.md-2.js(9,',
   'docs-replicated-writes.md-3.js(2,',
   'docs-replicated-writes.md-3.js(3,',
@@ -54,11 +61,13 @@ const UNRELATED_ERRORS: readonly string[] = [
   'docs-replicated-writes.md-4.js(2,',
   'docs-replicated-writes.md-4.js(3,',
   'docs-replicated-writes.md-4.js(4,',
+  'docs-streams.md-2.js(8,',
+  'docs-streams.md-2.js(9,',
   // Without an annotation, the inferred type is too narrow or too wide, such as `never[]` for an empty array.
   'docs-custom-storage.md-2.js(11,',
   'docs-custom-storage.md-2.js(14,',
   'docs-custom-storage.md-2.js(15,',
-  'docs-frameworks.md-5.js(16,',
+  'docs-frameworks.md-6.js(16,',
   'docs-getting-started.md-2.js(7,',
   'docs-reference-membership.md-1.js(22,',
   'docs-sharding.md-1.js(18,',
@@ -68,20 +77,22 @@ const UNRELATED_ERRORS: readonly string[] = [
   'failover/src/ticket-office.js(26,',
   'job-runner/src/nightly-job.js(46,',
   // Node.js declares that an environment variable, a request's URL or a server's address may be missing.
-  'samples/README.md-1.js(25,',
+  'samples/README.md-2.js(26,',
   'docs-replicated-writes.md-2.js(18,',
   'docs-sharding.md-2.js(24,',
-  'examples-failover-README.md-1.js(1,',
-  'packages-lease-README.md-5.js(4,',
-  'packages-lease-README.md-6.js(6,',
-  'packages-lease-README.md-8.js(4,',
+  'packages-lease-README.md-6.js(4,',
+  'packages-lease-README.md-7.js(6,',
+  'packages-lease-README.md-9.js(4,',
   'feature-flags/src/flag-service.js(53,',
   'feature-flags/src/flag-service.js(73,',
   'feature-flags/src/flag-service.js(75,',
-  'ingesters/src/distributor.js(26,',
+  'ingesters/src/distributor.js(30,',
   'ingesters/src/member.js(17,',
+  'replicated-store/src/server.js(21,',
   'socket.io-chat/src/server.js(23,',
   'socket.io-chat/src/server.js(24,',
+  // The type of `callbackify` omits the arguments that its function ignores.
+  'docs-streams.md-2.js(24,',
 ]
 
 /** One fragment uses a class of an example. The import comes last, so that the lines keep their numbers. */

@@ -1,23 +1,27 @@
-// Goal: a released member gets every heartbeat of a large ring, although current members pause them among themselves.
+// Goal: released and current members of a large ring pause their heartbeats together, and still see each other's health.
 
+import { ringDesc } from '@hearsay/node'
 import { RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it } from 'vitest'
 import { MixedCluster } from '../mixed-cluster.ts'
 
-it('a released member that joins a large ring sees recent heartbeats', async () => {
+it('the instances of a large ring of both versions stay healthy while their heartbeats pause', async () => {
   const cluster = new MixedCluster()
+  const nodes = []
   for (let index = 0; index < 32; index++) {
-    const node = await cluster.start(`current-${index}`, 'today')
+    const node = await cluster.start(`member-${index}`, index % 2 ? RELEASE : 'today')
     await cluster.finish(node.ring('workers').join({ tokens: 4 }))
+    nodes.push(node)
   }
-  await cluster.wait(70_000)
-  const ring = (await cluster.start('old', RELEASE)).ring('workers')
-  const ages = () => ring.view().instances.map(({ heartbeatAtMs }) => ring.view().wallNow - heartbeatAtMs)
-  expect(ring.working()).toHaveLength(32)
-  await cluster.wait(2000)
-  for (let step = 0; step < 8; step++) {
-    expect(Math.max(...ages())).toBeLessThan(17_000)
+  await cluster.wait(20_000)
+  const paused = new Set<string>()
+  for (let step = 0; step < 20; step++) {
     await cluster.wait(5000)
+    for (const node of nodes.slice(0, 2)) expect(node.ring('workers').working()).toHaveLength(32)
+    const { wallNow } = nodes[0]!.ring('workers').view()
+    for (const [id, { timestamp }] of nodes[0]!.kv.get('workers', ringDesc)!.entries())
+      if (wallNow - Number(timestamp) * 1000 > 30_000) paused.add(id)
   }
-  expect(cluster.warningsOf('old')).toEqual([])
+  expect(paused.size).toBe(32)
+  expect([...cluster.warningsOf('member-0'), ...cluster.warningsOf('member-1')]).toEqual([])
 })

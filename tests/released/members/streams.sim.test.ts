@@ -1,22 +1,26 @@
-// Goal: a member of the release refuses a stream with a clear error, and goes on as before.
-// Method: a node of each version on virtual time.
+// Goal: streams work in both directions between today's members and released ones. Method: a node of each
+// version on virtual time.
 
+import { buffer } from 'node:stream/consumers'
 import { defineStream } from '@hearsay/node'
 import { RELEASE } from '@hearsay/test-kit/releases.ts'
 import { expect, it } from 'vitest'
 import { MixedCluster } from '../mixed-cluster.ts'
 
-it('a member of the release refuses a stream, logs nothing, and still answers requests', async () => {
+it.each([
+  ['today', RELEASE],
+  [RELEASE, 'today'],
+] as const)("a member of %s streams to a key's owner of %s, and back", async (ofOpener, ofOwner) => {
   const cluster = new MixedCluster()
-  const old = await cluster.start('old', RELEASE)
-  const node = await cluster.start('new', 'today')
-  old.handle('name', () => 'old')
-  await cluster.finish(old.ring('rooms').join())
+  const [opener, owner] = [await cluster.start('opener', ofOpener), await cluster.start('owner', ofOwner)]
+  const echo = defineStream('echo')
+  owner.stream(echo).handle((stream) => void stream.pipe(stream))
+  await cluster.finish(owner.ring('rooms').join())
   await cluster.wait(1000)
-  const upload = defineStream('upload')
-  const refusal = { code: 'NOT_SUPPORTED', message: expect.stringContaining('old does not support streams') }
-  await expect(cluster.finish(node.stream(upload).open('old'), 100)).rejects.toMatchObject(refusal)
-  await expect(cluster.finish(node.ring('rooms').stream(upload).open('key'), 100)).rejects.toMatchObject(refusal)
-  expect(await cluster.finish(node.request('old', 'name'))).toBe('old')
-  expect([...cluster.warningsOf('old'), ...cluster.warningsOf('new')]).toEqual([])
+  // More than the first credit of a direction.
+  const sent = Buffer.alloc(1_000_000, 'hearsay')
+  const stream = await cluster.finish(opener.ring('rooms').stream(echo).open('key'))
+  stream.end(sent)
+  expect((await cluster.finish(buffer(stream))).equals(sent)).toBe(true)
+  expect([...cluster.warningsOf('opener'), ...cluster.warningsOf('owner')]).toEqual([])
 })
