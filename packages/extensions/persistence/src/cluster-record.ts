@@ -3,8 +3,8 @@ import type { StoreMember } from '@hearsay/kv/internal'
 
 export interface ClusterRecord {
   /**
-   * The label that version 0.2 compares. It expects none from a composed member that does not pass `label` to its
-   * `DataDir`, so the label stays out of this field there, and a rollback opens the directory.
+   * The label that a `DataDir` compares while its store is not replicated. It stays empty for a composed member that
+   * does not pass `label` to its `DataDir`, which may open the directory before it replicates the store.
    */
   readonly label: string
   /** The fingerprints of the encryption keys. */

@@ -42,9 +42,6 @@ const STATE_POLL_MS = 250
 /** Minimum size of a message that counts as part of a bulk transfer. Backlogs and repairs are sent in batches. */
 const BULK_MESSAGE_BYTES = 16 * 1024
 
-/** A member of 0.2.0 sends this id with `value buckets`. A receipt would make it send the whole value. */
-const COMPARISON_PROBE_ID = 0xffff_fffe
-
 /** The parts of a store that a {@link DirectReplicator} depends on. */
 export interface DirectReplicatorOptions
   extends Omit<DisseminationOptions, 'links' | 'receiptOffset' | 'scheduleAntiEntropy'> {
@@ -306,7 +303,6 @@ export class DirectReplicator {
    */
   #takePairs(message: PairsMessage, member: string): void {
     const { pairs, range, receipt } = message
-    if (receipt === COMPARISON_PROBE_ID) return
     if (pairs.length === 0 && range !== undefined) this.#greetedBy(member)
     const afterMerge: (() => void)[] = []
     let refused: readonly number[] | undefined

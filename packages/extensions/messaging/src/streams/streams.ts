@@ -330,5 +330,5 @@ const fullError = (subject: string): MessagingError =>
 const unsupportedError = (member: string): MessagingError =>
   new MessagingError(
     'NOT_SUPPORTED',
-    `${member} does not support streams: it is a Go program, has no Messaging, or runs an earlier version of hearsay. Upgrade it first.`,
+    `${member} does not support streams: it is a Go program, or has no Messaging. Open the stream to a member that has one.`,
   )
