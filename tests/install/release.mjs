@@ -130,6 +130,11 @@ async function release(url, shell) {
  */
 async function rehearseNextRelease(url, shell) {
   addChangeset()
+  await shell('node tooling/release/version.mjs --next')
+  await check('after a release, the manual has the prerelease version', async () => {
+    assert.match(JSON.parse(read('package.json')).version, /-next\.0$/)
+    await assertManualVersion(shell)
+  })
   await shell('git remote remove origin && git add --all && git commit --quiet --message Changeset')
   await check('a checkout with pending changesets is refused', () =>
     assert.rejects(shell('npm run release'), /changesets are pending.*version-packages/),
@@ -151,14 +156,29 @@ async function rehearseNextRelease(url, shell) {
   await shell(ADD_REMOTE)
   await check("without pending changesets, the README's commands publish the committed version", async () => {
     assert.deepEqual(changesets(), [])
-    await followReadme(url, shell)
+    await followReadme(url, (script) => shell(`export CHANGESETS_OUTPUT="$HOME/tags.ndjson"\n${script}`))
     await assertVersions(url, shell)
+  })
+  await check("the release lists its tags for the workflow's action", () => {
+    const events = read('../tags.ndjson')
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line))
+    assert.deepEqual(
+      events
+        .filter(({ type }) => type === 'git-tag')
+        .map(({ packageName, tag }) => [packageName, tag])
+        .sort(),
+      published(checkout)
+        .map(({ name, version }) => [name, `${name}@${version}`])
+        .sort(),
+    )
   })
 }
 
 /** @param {Shell} shell */
 async function assertManualVersion(shell) {
-  const stated = await shell("git grep -hoE '[0-9]+[.][0-9]+[.][0-9]+[.]tgz' -- '*.md' | sort -u")
+  const stated = await shell("git grep -hoE '[0-9]+[.][0-9]+[.][0-9]+[-.a-z0-9]*[.]tgz' -- '*.md' | sort -u")
   assert.equal(stated, `${JSON.parse(read('package.json')).version}.tgz\n`)
 }
 
@@ -168,6 +188,7 @@ async function assertManualVersion(shell) {
  */
 async function assertVersions(url, shell) {
   const { version } = JSON.parse(read('package.json'))
+  assert.match(version, /^[\d.]+$/)
   await assertManualVersion(shell)
   const tags = (await shell('git --no-pager tag --points-at=HEAD')).split('\n')
   for (const { name } of published(checkout)) {

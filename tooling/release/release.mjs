@@ -8,7 +8,7 @@ import { parseArgs } from 'node:util'
 import { root, say } from '../bootstrap/checkout.mjs'
 import { run, runAttached } from '../bootstrap/commands.mjs'
 import { install } from '../bootstrap/install.mjs'
-import { pendingChangesets } from './pending-changesets.mjs'
+import { isInPrereleaseMode, pendingChangesets } from './pending-changesets.mjs'
 import { published } from './published.mjs'
 import { linkToRepository } from './readme.mjs'
 import { repositoryOf } from './repository.mjs'
@@ -27,6 +27,9 @@ if (changed !== '') refuse(`the checkout has uncommitted changes. Commit or disc
 const pending = pendingChangesets()
 if (pending.length > 0 && !isRehearsal)
   refuse(`changesets are pending (${pending.join(', ')}). Run "npm run version-packages" and commit first.`)
+const { version } = published(root)[0]
+if (version.includes('-') && !isInPrereleaseMode() && !isRehearsal)
+  refuse(`${version} is the version between releases. Add a changeset, run "npm run version-packages", and commit.`)
 
 const repository = repositoryOf(root)
 const remedy = 'Point the remote "origin" at GitHub, GitLab or Bitbucket, or set GITHUB_REPOSITORY to OWNER/NAME.'
@@ -45,6 +48,7 @@ const env = {
 }
 say(`${isRehearsal ? 'rehearsing a release' : 'publishing'} to ${new URL(registry).origin} …`)
 if (isRehearsal) rehearse()
+// Changesets inherits CHANGESETS_OUTPUT, the file in which it lists the tags for the release workflow.
 else runAttached('changeset', ['publish'], workspace, env)
 
 /** Lists the contents of each package that the registry lacks. */
