@@ -14,12 +14,17 @@ import { published, withDependencies } from './published.mjs'
 export async function buildInClone(names) {
   const packages = new Map(published(root).map((each) => [each.name, each]))
   link(packages)
+  const needed = withDependencies(names, (each) => packages.get(each))
+  await buildFolders(Array.from(needed, (name) => packages.get(name).folder))
+}
+
+/** Builds each folder as the command `tsup` would there. */
+export async function buildFolders(folders) {
   const { build } = await import('tsup')
-  for (const name of withDependencies(names, (each) => packages.get(each))) {
-    const { folder } = packages.get(name)
-    // tsup finds its configuration in the working directory, but esbuild keeps the directory in which it was loaded.
+  for (const folder of folders) {
+    // tsup finds its configuration in the working directory. An option that is passed here replaces the configured one.
     process.chdir(folder)
-    await build({ silent: true, esbuildOptions: (options) => Object.assign(options, { absWorkingDir: folder }) })
+    await build({ silent: true })
   }
   process.chdir(root)
 }

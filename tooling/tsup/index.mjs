@@ -50,6 +50,8 @@ export function library(entry = [PUBLIC_ENTRY], andThen) {
     ...minifying,
     esbuildOptions(options) {
       options.lineLimit = lineLimit
+      // esbuild keeps the directory in which it was loaded, which is wrong when one process builds several packages.
+      options.absWorkingDir = process.cwd()
     },
     // Without these two options, tsup marks the imports as external before the plugins see them.
     removeNodeProtocol: false,
@@ -65,14 +67,15 @@ export function library(entry = [PUBLIC_ENTRY], andThen) {
 }
 
 /**
- * Options that bundle dependencies into a library.
+ * Options that bundle dependencies into a library. They replace those of {@link library}, so they repeat its
+ * `noExternal`.
  *
  * @param {Readonly<Record<string, URL>>} licenses The license file of each dependency.
  * @returns {Options}
  */
 export function bundling(licenses) {
   const notices = Object.entries(licenses).map(([name, file]) => `/*! With ${name}:\n\n${readFileSync(file, 'utf8')}*/`)
-  return { noExternal: Object.keys(licenses), banner: { js: notices.join('\n') } }
+  return { noExternal: [OWN_PACKAGE, ...Object.keys(licenses)], banner: { js: notices.join('\n') } }
 }
 
 /** Defines `require`, with which bundled CommonJS code loads Node.js modules from inside an ES module. */
