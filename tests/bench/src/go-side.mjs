@@ -5,7 +5,6 @@ import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { dskitMemberlist } from '@hearsay/test-kit/go/dskit-memberlist.mjs'
 import { go, libraryCopy } from '@hearsay/test-kit/go/go-library.mjs'
 import { startChild } from './processes/child.mjs'
 
@@ -74,8 +73,6 @@ function goBinary(name) {
   try {
     const copy = libraryCopy(libraries[name], scratch)
     for (const [file, source] of Object.entries(files)) writeFileSync(join(copy, file), source)
-    if (name === 'dskit')
-      go(['mod', 'edit', `-replace=github.com/hashicorp/memberlist=${dskitMemberlist(join(bench, '..', '..'))}`], copy)
     go(['test', '-c', '-vet=off', '-o', binary, `./${folder}`], copy)
   } finally {
     rmSync(scratch, { recursive: true, force: true })

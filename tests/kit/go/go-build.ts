@@ -3,7 +3,6 @@ import { execFileSync } from 'node:child_process'
 import { createHash, randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
-import { dskitMemberlist } from './dskit-memberlist.mjs'
 
 const interop = join(import.meta.dirname, '../../programs/interop')
 
@@ -40,7 +39,6 @@ function fingerprint(name: string, modfile: string): string {
 
 function build(name: string, modfile: string, binary: string): void {
   mkdirSync(join(interop, 'bin'), { recursive: true })
-  dskitMemberlist(join(interop, '../../..'))
   // Another run may be building the same binary, so each writes a temporary file and renames it.
   const fresh = `${binary}.${randomUUID()}`
   try {

@@ -3,7 +3,6 @@
 import { join } from 'node:path'
 import { libraryFolders } from '@hearsay/bootstrap/package-folders.mjs'
 import { RELEASE } from '@hearsay/release/releases.mjs'
-import { dskitMemberlist } from '@hearsay/test-kit/go/dskit-memberlist.mjs'
 import { go } from '@hearsay/test-kit/go/go-library.mjs'
 import { git, packagesAt } from '@hearsay/test-kit/releases.ts'
 import { bundle } from '../messaging/build.mjs'
@@ -44,7 +43,6 @@ export async function bundleAt(commit, options) {
 /** Builds the interop suite's dskit peer, whose go.mod pins the version. Returns the command of a member. */
 export function buildDskit() {
   const binary = join(bench, 'bin', 'dskit-peer')
-  dskitMemberlist(root)
   go(['build', '-buildvcs=false', '-o', binary, '.'], join(root, 'tests/programs/interop/go/dskit-peer'))
   return [binary, 'propagation']
 }

@@ -2,6 +2,7 @@ module etcd
 
 go 1.27.0
 
+// The indirect versions are those that etcd was released with, so that this is the server that users run.
 tool go.etcd.io/etcd/server/v3
 
 require (

@@ -3,10 +3,7 @@ import { type GoBuildOptions, goBinary } from '@hearsay/test-kit/go/go-build.ts'
 import { GoPeer, type MemberState } from '@hearsay/test-kit/go/go-peer.ts'
 import { goProbes, seldom } from './patience.ts'
 
-/**
- * Each has a module file of its own; `grafana` is the fork that dskit used until May 2026, over UDP and TCP as the
- * others.
- */
+/** Each has a module file of its own; `grafana` is the fork that dskit uses, over UDP and TCP as the others. */
 export type MemberlistVersion = 'v0.5.0' | 'v0.5.4' | 'v0.6.0' | 'v0.7.0' | 'grafana'
 
 /** Builds any missing versions. Call it before a test starts anything that a blocking build would delay. */

@@ -30,10 +30,7 @@ const check = flags.includes('--check')
 const only = flags.filter((flag) => !flag.startsWith('-'))
 
 const libraries = JSON.parse(readFileSync(join(recorder, 'libraries.json'), 'utf8'))
-// The vectors of a version that cannot be downloaded stay as they were recorded, unless it is named.
-const wanted = libraries.filter(({ vectors, isUnavailable }) =>
-  only.length === 0 ? !isUnavailable : only.includes(vectors),
-)
+const wanted = libraries.filter(({ vectors }) => only.length === 0 || only.includes(vectors))
 const scratch = mkdtempSync(join(tmpdir(), 'hearsay-vectors-'))
 try {
   if (wanted.length === 0)

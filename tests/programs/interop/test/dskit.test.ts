@@ -33,13 +33,22 @@ describe('a cluster of dskit and our members', () => {
     expect([...go.complaints(), ...second.complaints()]).toEqual([])
   })
 
-  it.each([{ label: '' }, { label: 'prod' }])(
-    'exchanges single changes both ways without push/pull (label "$label")',
-    async ({ label }) => {
-      await using go = await DskitPeer.start('go-1', { 'pullpush-interval': '0s', 'cluster-label': label })
+  it.each([
+    { label: '', compression: 'lzw' },
+    { label: 'prod', compression: 'lzw' },
+    { label: '', compression: 'snappy' },
+  ] as const)(
+    'exchanges single changes both ways without push/pull (label "$label", $compression)',
+    async ({ label, compression }) => {
+      await using go = await DskitPeer.start('go-1', {
+        'pullpush-interval': '0s',
+        'cluster-label': label,
+        'compression-enabled': 'true',
+        'compression-algorithm': compression,
+      })
       await using node = await ourNode(
         'ts-1',
-        ours({ join: [go.address], label, tuning: { pushPull: { intervalMs: 0 } } }),
+        ours({ join: [go.address], label, compression, tuning: { pushPull: { intervalMs: 0 } } }),
       )
       await waitFor('dskit counts two', async () => (await go.metric('cluster_members_count')) === 2)
       const pushes = await go.metric('state_pushes_total')
