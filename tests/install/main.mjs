@@ -30,6 +30,7 @@ import { checkFirstPrograms } from './first-programs.mjs'
 import { followGettingStarted } from './getting-started.mjs'
 import { keepInstallation, takeInstallation } from './kept-installation.mjs'
 import { checkLoading } from './loading.mjs'
+import { checkNodeTypes } from './node-types.mjs'
 import { assertPinned } from './pins.mjs'
 import { checkReadmesAlone } from './readme-alone.mjs'
 import { checkRooms } from './rooms.mjs'
@@ -104,6 +105,7 @@ async function installPackages() {
   }
   const installInto = strictInstaller(join(work, 'store'), folder)
   await checkAlone(join(work, 'alone'), packages, installInto)
+  await checkNodeTypes(join(work, 'node-types'), packed, installInto)
   await checkNames(join(work, 'names'), installInto)
   installInto(join(work, 'traced'), '@hearsay/node')
   await checkTracing(join(work, 'traced'), '@hearsay/node alone')

@@ -16,6 +16,12 @@ const folderOf = (name) => dirname(fileURLToPath(import.meta.resolve(`${name}/pa
 const RELATIVE_IMPORT = /(\b(?:from|import)\s*\(?\s*["'])(\.\.?\/[^"']+)\.ts(?=["'])/g
 
 /**
+ * TypeScript loads Node's types only for a project that lists them, or a file that refers to them. Without them, what
+ * we use of Node.js would be `any`, and `skipLibCheck` would hide the errors.
+ */
+const NODE_TYPES = '/// <reference types="node" />\n'
+
+/**
  * Writes the declarations of the entry points, and of the modules that those import, to `outDir`. The entries are
  * relative to the package's folder.
  *
@@ -25,7 +31,8 @@ export function writeDeclarations(entries, folder = '.', outDir = 'dist') {
   const emitted = mkdtempSync(join(tmpdir(), 'hearsay-declarations-'))
   try {
     emit(entries, folder, emitted)
-    const files = new Set(entries.map((entry) => relative('src', entry).replace(/\.ts$/, '.d.ts')))
+    const entryFiles = entries.map((entry) => relative('src', entry).replace(/\.ts$/, '.d.ts'))
+    const files = new Set(entryFiles)
     // Iteration also visits the files that are added on the way. The others describe private modules, and are not
     // published.
     for (const file of files) {
@@ -34,8 +41,9 @@ export function writeDeclarations(entries, folder = '.', outDir = 'dist') {
         return `${before}${path}.js`
       })
       mkdirSync(join(outDir, dirname(file)), { recursive: true })
+      const header = entryFiles.includes(file) ? NODE_TYPES : ''
       // `#private` makes two copies of a class incompatible types, so a node could not be passed to another package.
-      writeFileSync(join(outDir, file), code.replace(/^\s*#private;\n/gm, ''))
+      writeFileSync(join(outDir, file), header + code.replace(/^\s*#private;\n/gm, ''))
     }
   } finally {
     rmSync(emitted, { recursive: true, force: true })

@@ -1,9 +1,9 @@
 /** The application-facing hash ring: joining, leaving, key lookups and change notifications. */
 
-import type { Duplex } from 'node:stream'
 import type { Disarm } from '@hearsay/runtime'
 import {
   cancellable,
+  type Duplex,
   flag,
   isIteration,
   isRequestDefinition,

@@ -1,7 +1,6 @@
 /** Streams between members, as applications see them. */
-import type { Duplex } from 'node:stream'
 import type { Member } from '@hearsay/membership'
-import { type StreamDefinition, shown } from '@hearsay/runtime/internal'
+import { type Duplex, type StreamDefinition, shown } from '@hearsay/runtime/internal'
 import type { Abortable } from '../calls/call-types.ts'
 import { invalidArgument } from '../errors.ts'
 import type { MessageHeaders } from '../wire/headers.ts'
