@@ -14,14 +14,14 @@ publicHoistPattern: ["@hearsay/*", replicated-store, rooms]
 
 # One version of everything. The root manifest states its versions itself, because npm also installs it. It has two
 # versions of TypeScript: 7 checks types and writes declarations, and 6 has the JavaScript API with which scripts read
-# our sources.
+# our sources. The database tests state the earlier major versions of the clients that `@hearsay/lease` supports.
 catalog:
   "@bufbuild/protobuf": 2.17.0
   "@exodus/bytes": 1.16.0
   "@fastify/websocket": 11.3.8
   "@hono/node-server": 2.2.0
   "@kubernetes/client-node": 2.0.3
-  "@msgpack/msgpack": 3.1.5
+  "@msgpack/msgpack": 3.1.6
   "@nestjs/common": 12.9.0
   "@nestjs/core": 12.9.0
   "@nestjs/schedule": 12.0.5
@@ -32,6 +32,7 @@ catalog:
   "@opentelemetry/sdk-trace": 3.2.0
   # The predecessor of sdk-trace, which the programs of the release import.
   "@opentelemetry/sdk-trace-node": 2.12.2
+  "@prometheus-io/client": 0.16.1
   "@seriousme/openapi-schema-validator": 2.12.0
   "@socket.io/redis-adapter": 8.3.0
   "@socket.io/redis-emitter": 5.1.0
@@ -53,14 +54,14 @@ catalog:
   fastest-levenshtein: 1.0.16
   fastify: 5.12.10
   github-slugger: 2.0.0
-  hono: 5.0.9
+  hono: 5.0.10
   ioredis: 6.2.0
   # A driver that `sqliteStorage` supports, and that an example of the release imports.
   libsql: 0.5.29
   lru-cache: 11.6.12
   markdown-it: 15.3.0
   moleculer: 0.15.2
-  # It defines the bytes of values, on which members must agree. 2.1.6 encodes dates after the year 2106 differently.
+  # It defines the bytes of values, on which members must agree. 2.1.6 encodes dates from 2106 to 2514 differently.
   msgpackr: 2.1.3
   nats: 2.29.3
   node-cron: 4.7.0
@@ -68,6 +69,7 @@ catalog:
   pm2: 7.1.5
   playwright-core: 1.66.1
   postgres: 4.4.0
+  # The predecessor of @prometheus-io/client. Applications pass its registries, and the release imports it.
   prom-client: 15.1.3
   redis: 6.4.0
   reflect-metadata: 0.2.2

@@ -12,7 +12,8 @@ import { assertLeaves, RESPOND } from './shutdown.mjs'
 export const FRAMEWORK_PACKAGES = [
   ...['express@5', 'fastify@5', 'hono@5', '@hono/node-server@2', 'socket.io@4'],
   ...['common', 'core', 'platform-express', 'testing'].map((name) => `@nestjs/${name}@12`),
-  ...['typescript@5', 'jest@30', 'ts-jest@29', '@types/jest@30', '@types/node@26'],
+  // ts-jest does not support TypeScript 7.
+  ...['typescript@6', 'jest@30', 'ts-jest@29', '@types/jest@30', '@types/node@26'],
 ]
 
 const helpers = `import { shardedState } from '@hearsay/sharding'

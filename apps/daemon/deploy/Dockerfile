@@ -1,12 +1,12 @@
 # hearsayd as a container. The folder of the build is the one that `npm run pack` fills: docs/deployment.md has the commands.
 # Pass the cluster's key in HEARSAY_MEMBERLIST_ENCRYPTION_KEY when you run it. Without one, other members cannot reach it.
 
-FROM node:26-bookworm-slim AS install
+FROM node:26-trixie-slim AS install
 WORKDIR /opt/hearsay
 COPY hearsay-daemon-*.tgz /packages/
 RUN npm install --omit=dev --ignore-scripts --no-audit --no-fund /packages/*.tgz && npm cache clean --force
 
-FROM node:26-bookworm-slim
+FROM node:26-trixie-slim
 COPY --from=install /opt/hearsay /opt/hearsay
 # A directory for what outlives a restart, which a volume takes over with its owner.
 RUN ln -s /opt/hearsay/node_modules/.bin/hearsay /opt/hearsay/node_modules/.bin/hearsayd /usr/local/bin/ \

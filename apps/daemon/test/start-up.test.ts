@@ -14,6 +14,6 @@ it('hearsay kv get loads a tenth of the bundle at most, and nothing of a member 
   const sources = [...loaded].flatMap((file) => Object.keys(outputs[file]!.inputs))
 
   expect(sources).toContainEqual(expect.stringContaining('cli/src/api-commands.ts'))
-  expect(sources.filter((source) => /\/(membership|kv|ring|hono|yaml|prom-client)\//.test(source))).toEqual([])
+  expect(sources.filter((source) => /\/(membership|kv|ring|hono|yaml|@prometheus-io)\//.test(source))).toEqual([])
   expect(sizeOf(loaded)).toBeLessThan(sizeOf(Object.keys(outputs)) / 10)
 })

@@ -10,7 +10,7 @@ import {
   loggerOfNode,
   mustWithoutValue as must,
 } from '@hearsay/runtime/internal'
-import { Registry } from 'prom-client'
+import { Registry } from '@prometheus-io/client'
 import type { AdminNode } from './admin-node.ts'
 import { logEvents } from './api/members.ts'
 import { adminNodeOf, isStarting } from './composed-member.ts'

@@ -1,7 +1,7 @@
 /** The route table: every path that the handler serves, and the function that handles it. */
 import type { ProblemLogger } from '@hearsay/runtime'
+import type { Registry } from '@prometheus-io/client'
 import { Hono, type HonoRequest, type MiddlewareHandler } from 'hono'
-import type { Registry } from 'prom-client'
 import type { AdminNode } from './admin-node.ts'
 import { backup, MAX_BACKUP_BYTES, restore } from './api/backup.ts'
 import { changeKeys, encryptionKeysJson } from './api/encryption-keys.ts'

@@ -1,7 +1,7 @@
 // Tests that the data of an application's users neither adds series to the metrics nor appears in them.
 import { createNode, memoryNetwork, orSet } from '@hearsay/node'
 import { InstanceDesc, ringDesc } from '@hearsay/ring'
-import { Registry } from 'prom-client'
+import { Registry } from '@prometheus-io/client'
 import { expect, it, onTestFinished } from 'vitest'
 import { MAX_MEASURED_RINGS, MAX_MEASURED_ZONES } from '../src/metrics/labels.ts'
 import { registerMetrics } from '../src/metrics/metrics.ts'

@@ -1,7 +1,7 @@
-/** Adapts a metric definition to the interface that a prom-client registry expects of its metrics. */
+/** Adapts a metric definition to the interface that a Prometheus registry expects of its metrics. */
 import type { Definition } from './definition.ts'
 
-/** One sample as prom-client represents it. */
+/** One sample as a registry represents it. */
 export interface MetricValue {
   readonly labels: Readonly<Record<string, string>>
   readonly value: number
