@@ -94,6 +94,7 @@ describe("hearsay supports all of dskit's", () => {
     }
     const unknown = keys.filter((key) => refused(key) !== 'must be a value, not a block of keys')
     rmSync(folder, { recursive: true })
-    expect(unknown).toEqual([])
+    // Two experimental keys, which delay the retries of a conflicting write. hearsayd ignores them, with a warning.
+    expect(unknown).toEqual(['cas_retry_min_backoff', 'cas_retry_max_backoff'])
   })
 })
