@@ -46,7 +46,8 @@ export function collectOptions({ checker, exports }, problems) {
     for (const { call, about, type } of callsOf(exported)) {
       const options = rowsOf(type, '', call.startsWith('createNode('), about)
       if (options.length === 0) continue
-      const [, name] = placeOf(declared(checker, exported)).split(sep)
+      const place = placeOf(declared(checker, exported)).split(sep)
+      const name = place[place.indexOf('src') - 1]
       const sections = packages.get(name) ?? []
       const same = sections.find((section) => isDeepStrictEqual(section.options, options))
       if (same) same.alike.add(call)
