@@ -120,6 +120,15 @@ describe.each([
     await expect(run(path, mistyped)).rejects.toMatchObject(foreign('the label "prod"'))
   })
 
+  it('belongs to a cluster once a backup has been restored into it', async () => {
+    const [path, source] = [await directory(), new KvStore({ logger: false })]
+    await source.update('key', register, (state) => state.set(1))
+    const member = await startMember(path, { label: 'staging' })
+    member.kv.restore(source.snapshot())
+    await Promise.all([member.close(), source.close()])
+    await expect(run(path, { label: 'prod' })).rejects.toMatchObject(foreign('the label "staging"'))
+  })
+
   it('replaces a corrupt record if it holds no data', async () => {
     const path = await directory()
     await writeFile(join(path, 'hearsay-cluster.json'), '{"lab')
@@ -169,7 +178,19 @@ it('a start with a mistyped key leaves the directory free, although it has joine
   const member = await startWith(first)
   await member.ring('workers').join()
   await member.leave()
-  await expect(startWith(other)).rejects.toMatchObject(foreign('encryption keys'))
+})
+
+it.each([
+  ['a ring entry that ends with its process', {}, true],
+  ['a kept ring entry', { keepOnLeave: true }, false],
+])('a directory with %s is judged by whether a restart would restore it', async (_, options, isFree) => {
+  const dataDir = await directory()
+  const staging = await start({ name: 'a', transport: memoryNetwork(), dataDir, label: 'staging' })
+  await staging.ring('workers').join(options)
+  await staging.close()
+  const starting = start({ name: 'b', transport: memoryNetwork(), dataDir, label: 'prod' })
+  if (isFree) expect((await starting).ring('workers').instances()).toEqual([])
+  else await expect(starting).rejects.toMatchObject(foreign('"staging"'))
 })
 
 describe("a composed member's directory", () => {

@@ -17,6 +17,7 @@ export {
 } from './replica/codec.ts'
 export { concatLogs, EMPTY_LOG, isValidLog } from './replica/deletion-log.ts'
 export { LOG_PAIR } from './replica/stale-data.ts'
+export { holdsClusterData } from './store/cluster-data.ts'
 export type { SavedStore, SavedValues } from './store/saved-store.ts'
 export { Histogram } from './telemetry/metrics.ts'
 export { valueTypeProblems } from './types/options.ts'

@@ -152,6 +152,37 @@ it.each([...writersSince('0606ba66').map((writer) => [writer, 'today'] as const)
   },
 )
 
+it.each([
+  ['a restored backup', true],
+  ['only a ring and published state', false],
+])('a directory in which the release has saved %s is judged by that, also after a rollback', async (_, hasData) => {
+  const dataDir = await directory()
+  const start = ({ createNode }: Version, label: string) =>
+    createNode({ name: 'a', transport: today.memoryNetwork(), dataDir, label })
+  const source = await today.createNode({ name: 'source', transport: today.memoryNetwork() })
+  await source.kv.update('key', today.register, (state) => state.set(1))
+  // The release marks a directory as unused until its member has joined, which a stale seed prevents.
+  const first = await released.createNode({
+    name: 'a',
+    transport: today.memoryNetwork(),
+    dataDir,
+    label: 'blue',
+    join: ['127.0.0.1:1'],
+    logger: false,
+  })
+  if (hasData) first.kv.restore(source.kv.snapshot())
+  else await Promise.all([first.ring('workers').join(), first.publish('load', 1)])
+  await Promise.all([first.close(), source.close()])
+  expect(JSON.parse(await readFile(join(dataDir, 'hearsay-cluster.json'), 'utf8'))).toMatchObject({ isUnused: true })
+  if (!hasData) return (await start(today, 'green')).close()
+  for (const version of [today, released, today]) {
+    await expect(start(version, 'green')).rejects.toMatchObject({ code: 'DATA_DIR_FOREIGN' })
+    const node = await start(version, 'blue')
+    expect(node.kv.keys()).toEqual(['key'])
+    await node.close()
+  }
+})
+
 const currentParts = { DataDir, Keyring, KvStore, Memberlist, register, replicate }
 const partsOf = async (release: Release): Promise<typeof currentParts> =>
   Object.assign(

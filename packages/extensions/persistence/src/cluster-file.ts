@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { decodeText } from '@hearsay/runtime/internal/files'
 import { replaceFile } from './atomic-files.ts'
 import type { Claim, ClusterRecord } from './cluster-record.ts'
+import { holdsData } from './holds-data.ts'
 import type { Disk } from './host.ts'
-import { holdsData } from './own-files.ts'
 import { readWithin, TooLargeError } from './read-files.ts'
 
 /** Maximum size of the file that records the cluster of a `dataDir`. Valid files are much smaller. */
@@ -15,10 +15,12 @@ export class ForeignDirectoryError extends Error {
   readonly code = 'DATA_DIR_FOREIGN'
 }
 
-type Recorded = ClusterRecord | 'missing' | 'corrupt'
+/** A record with the text of its file, which may have fields that another version wrote. */
+type SavedRecord = ClusterRecord & { readonly text: string }
+type Recorded = SavedRecord | 'missing' | 'corrupt'
 
-const textOf = ({ label, keys, memberLabel, isUnused }: ClusterRecord): string =>
-  `${JSON.stringify({ label, ...(keys.length > 0 && { keys }), memberLabel, ...(isUnused && { isUnused }) })}\n`
+const textOf = ({ label, keys, memberLabel }: ClusterRecord): string =>
+  `${JSON.stringify({ label, ...(keys.length > 0 && { keys }), memberLabel })}\n`
 
 export class ClusterFile {
   readonly path: string
@@ -46,8 +48,7 @@ export class ClusterFile {
   async adopt(): Promise<void> {
     const claim = this.#claim()
     const recorded = await this.#admitted(claim)
-    const isUnused = claim.isOfMember && !(await this.#holdsData(await this.#read()))
-    await this.#update({ ...claim.record(recorded), isUnused }, recorded)
+    await this.#update(claim.record(recorded), recorded)
     this.#hasAdmittedMember = claim.isOfMember
   }
 
@@ -61,32 +62,28 @@ export class ClusterFile {
     const claim = this.#claim()
     const recorded = await this.#read()
     if (typeof recorded !== 'object') {
-      await this.#save({ ...claim.record(this.#own), isUnused: false })
+      await this.#save(claim.record(this.#own))
       return 'repaired'
     }
     const isOwn = this.#own !== undefined && textOf(recorded) === textOf(this.#own)
     if (!isOwn && claim.objection(recorded, false)) return 'foreign'
-    await this.#update({ ...claim.record(recorded), isUnused: recorded.isUnused && !claim.mayHaveData }, recorded)
+    await this.#update(claim.record(recorded), recorded)
     return 'intact'
   }
 
   /** Resolves with the record, or `undefined` if the directory belongs to no cluster. */
-  async #admitted({ isLabelChanging, objection }: Claim): Promise<ClusterRecord | undefined> {
+  async #admitted({ isLabelChanging, objection }: Claim): Promise<SavedRecord | undefined> {
     const recorded = await this.#read()
     if (recorded === 'missing' || (recorded === 'corrupt' && isLabelChanging)) return undefined
     const problem =
       recorded === 'corrupt' ? 'has a corrupt record of its cluster' : objection(recorded, isLabelChanging)
-    if (problem === undefined) return recorded as ClusterRecord
-    if (await this.#holdsData(recorded)) throw this.#foreign(problem)
+    if (problem === undefined) return recorded as SavedRecord
+    if (await holdsData(this.#disk, this.#directory)) throw this.#foreign(problem)
     return undefined
   }
 
-  #holdsData(recorded: Recorded): Promise<boolean> {
-    return holdsData(this.#disk, this.#directory, typeof recorded === 'object' && recorded.isUnused === true)
-  }
-
-  async #update(record: ClusterRecord, recorded: ClusterRecord | undefined): Promise<void> {
-    if (recorded && textOf(recorded) === textOf(record)) this.#own = record
+  async #update(record: ClusterRecord, recorded: SavedRecord | undefined): Promise<void> {
+    if (recorded?.text === textOf(record)) this.#own = record
     else await this.#save(record)
   }
 
@@ -105,10 +102,11 @@ export class ClusterFile {
     try {
       const content = await readWithin(this.#disk, this.path, MAX_CLUSTER_FILE_BYTES)
       if (!content) return 'missing'
-      const { label, keys = [], memberLabel, isUnused } = JSON.parse(decodeText(content)) as Record<string, unknown>
+      const text = decodeText(content)
+      const { label, keys = [], memberLabel } = JSON.parse(text) as Record<string, unknown>
       if (typeof label !== 'string' || !Array.isArray(keys)) return 'corrupt'
       if (memberLabel !== undefined && typeof memberLabel !== 'string') return 'corrupt'
-      return { label, keys: keys.map(String), memberLabel, isUnused: isUnused === true }
+      return { label, keys: keys.map(String), memberLabel, text }
     } catch (error) {
       // A TypeError means that the content is not text, or that the JSON is `null`.
       if (error instanceof SyntaxError || error instanceof TypeError || error instanceof TooLargeError) return 'corrupt'

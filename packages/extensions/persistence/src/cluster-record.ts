@@ -11,8 +11,6 @@ export interface ClusterRecord {
   readonly keys: readonly string[]
   /** The member's label. Without it, an empty `label` or `keys` may only mean that the writer did not know them. */
   readonly memberLabel?: string | undefined
-  /** Set while the saved store has only its member's own ring entries and published values. */
-  readonly isUnused?: boolean | undefined
 }
 
 /** The options of a `DataDir` that describe its cluster. */
@@ -26,8 +24,6 @@ export interface ClusterOptions {
 export interface Claim {
   readonly isOfMember: boolean
   readonly isLabelChanging: boolean
-  /** Whether the user may have stored data. */
-  readonly mayHaveData: boolean
   /** Returns why a directory with this record belongs to another cluster, if it does. */
   objection(recorded: ClusterRecord, mayChangeLabel: boolean): string | undefined
   /** Returns the record to keep in place of one without an objection. */
@@ -45,7 +41,6 @@ export function memberClaim(member: StoreMember, options: ClusterOptions): Claim
     isPartOfNode || options.label !== undefined || Boolean(recorded?.label)
   return {
     isOfMember: true,
-    mayHaveData: member.mayHaveData(),
     isLabelChanging: labelMode === 'ignore',
     objection(recorded, mayChangeLabel) {
       const recordedLabel = recorded.memberLabel ?? (statesLabel(recorded) && own === label ? recorded.label : label)
@@ -65,7 +60,6 @@ export function optionsClaim({ label = '', labelMode, keyFingerprints }: Cluster
   const keys = keyFingerprints?.()
   return {
     isOfMember: false,
-    mayHaveData: true,
     isLabelChanging: labelMode === 'ignore',
     objection: (recorded, mayChangeLabel) =>
       recorded.label !== label && !mayChangeLabel ? otherLabel(recorded.label, label) : otherKeys(recorded, keys),

@@ -1,7 +1,7 @@
 /** The files of `dataDir`: the store, the tokens of instances in rings, and the incarnation. */
 import { dirname, join, resolve } from 'node:path'
 import type { KvStore } from '@hearsay/kv'
-import { decodeSnapshot, type SavedStore, type Snapshot } from '@hearsay/kv/internal'
+import type { SavedStore, Snapshot } from '@hearsay/kv/internal'
 import type { IncarnationStore, MemberProblem } from '@hearsay/membership'
 import { RingError, type TokenStore } from '@hearsay/ring'
 import {
@@ -18,17 +18,9 @@ import type { Disk, PersistenceSystem } from './host.ts'
 import { KeptFile } from './kept-file.ts'
 import { LoggedSnapshot } from './logged-snapshot.ts'
 import { makePrivate } from './modes.ts'
-import {
-  isCorruptSnapshot,
-  MAX_STORE_FILE_BYTES,
-  readWithin,
-  setAside,
-  TooLargeError,
-  unlessMissing,
-  warnOfRepair,
-} from './read-files.ts'
+import { isCorruptSnapshot, readWithin, setAside, TooLargeError, unlessMissing, warnOfRepair } from './read-files.ts'
 import type { RecordFile } from './record-file.ts'
-import { decodeSlowCopy } from './snapshot-patches.ts'
+import { readSnapshot } from './snapshot-file.ts'
 import { nodeSystem } from './system.ts'
 import { isInUse } from './windows-disk.ts'
 
@@ -48,16 +40,6 @@ const HIGHEST_INCARNATION = 2 ** 32 - 2
 const MIN_RETRY_PAUSE_MS = 100
 /** Number of retries of the final save. They delay closing by less than a second. */
 const CLOSING_RETRIES = 2
-
-function decodeStoreFile(bytes: Uint8Array): Snapshot {
-  try {
-    return decodeSnapshot(bytes)
-  } catch (error) {
-    const copy = decodeSlowCopy(bytes)
-    if (copy) return copy
-    throw error
-  }
-}
 
 /**
  * Persists a store in a file, so that a restarted member has its values. A saved file is never overwritten without
@@ -181,8 +163,7 @@ export class StoreFile {
 
   async #read(): Promise<Snapshot | undefined> {
     try {
-      const bytes = await readWithin(this.#disk, this.#path, MAX_STORE_FILE_BYTES)
-      return bytes && decodeStoreFile(bytes)
+      return await readSnapshot(this.#disk, this.#path)
     } catch (error) {
       if (!isCorruptSnapshot(error)) throw error
       const file = await setAside(this.#disk, this.#path)

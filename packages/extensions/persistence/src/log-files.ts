@@ -11,12 +11,17 @@
  */
 import { crc32 } from 'node:zlib'
 import { isValidLog } from '@hearsay/kv/internal'
+import type { Disk } from './host.ts'
+import { readWithin } from './read-files.ts'
 
 /** The saves that a file covers. */
 export interface SaveRange {
   readonly first: number
   readonly last: number
 }
+
+/** Maximum size of a deletion log file to read. It exceeds that of a full log. */
+const MAX_LOG_FILE_BYTES = 8 * 1024 * 1024
 
 const HEADER = Buffer.from('HSDL\x01', 'latin1')
 const CHECKSUM_BYTES = 4
@@ -44,7 +49,7 @@ export function encodeLogFile(log: Uint8Array): Uint8Array {
 export class CorruptLogError extends Error {}
 
 /** Returns the encoded log as a view of the content, or throws {@link CorruptLogError} with the reason. */
-export function decodeLogFile(content: Uint8Array): Uint8Array {
+function decodeLogFile(content: Uint8Array): Uint8Array {
   const bytes = Buffer.from(content.buffer, content.byteOffset, content.length)
   if (!bytes.subarray(0, HEADER.length).equals(HEADER))
     throw new CorruptLogError('it does not begin with HSDL and format version 1')
@@ -54,3 +59,7 @@ export function decodeLogFile(content: Uint8Array): Uint8Array {
   if (crc32(bytes.subarray(0, end)) !== bytes.readUInt32BE(end)) throw new CorruptLogError('checksum mismatch')
   return log
 }
+
+/** Resolves with the encoded log. Rejects with {@link CorruptLogError}, also for a missing file, or `TooLargeError`. */
+export const readLogFile = async (disk: Disk, path: string): Promise<Uint8Array> =>
+  decodeLogFile((await readWithin(disk, path, MAX_LOG_FILE_BYTES)) ?? new Uint8Array(0))

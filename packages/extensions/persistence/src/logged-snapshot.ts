@@ -19,21 +19,12 @@ import type { ProblemLogger } from '@hearsay/runtime'
 import { codeOf } from '@hearsay/runtime/internal'
 import { replaceFile } from './atomic-files.ts'
 import type { Disk } from './host.ts'
-import {
-  CorruptLogError,
-  decodeLogFile,
-  encodeLogFile,
-  listLogFiles,
-  logFileName,
-  type SaveRange,
-} from './log-files.ts'
-import { readWithin, setAside, TooLargeError, versionOf, yieldToIo } from './read-files.ts'
+import { CorruptLogError, encodeLogFile, listLogFiles, logFileName, readLogFile, type SaveRange } from './log-files.ts'
+import { setAside, TooLargeError, versionOf, yieldToIo } from './read-files.ts'
 import { type PrepareSave, ValueFile } from './value-file.ts'
 
 /** Maximum number of deletion log files in `dataDir`. Beyond it, they are compacted into one. */
 const MAX_LOG_FILES = 512
-/** Maximum size of a deletion log file to read. It exceeds that of a full log. */
-const MAX_LOG_FILE_BYTES = 8 * 1024 * 1024
 /**
  * Size up to which new records are added to the newest log file, so that infrequent deletions do not create many small
  * files.
@@ -245,8 +236,7 @@ export class LoggedSnapshot {
   async #loadFile(range: SaveRange): Promise<boolean> {
     const path = this.#pathOf(range)
     try {
-      const content = await readWithin(this.#disk, path, MAX_LOG_FILE_BYTES)
-      const log = decodeLogFile(content ?? new Uint8Array(0))
+      const log = await readLogFile(this.#disk, path)
       await this.#merge(log)
       this.#files = [...this.#files, { ...range, sizeBytes: log.length, version: await versionOf(this.#disk, path) }]
       return true

@@ -6,11 +6,6 @@ import { makePrivate } from './modes.ts'
 const SAVED = String.raw`(store\.snapshot|incarnation\.json|hearsay-cluster\.json|deletions-[1-9]\d*-[1-9]\d*\.log)`
 const OWN_FILE = new RegExp(String.raw`^${SAVED}(\.damaged(-\d+)?)?$`)
 const OWN_DRAFT = new RegExp(String.raw`^(${SAVED}|store\.snapshot\.(spare|spare\.new|link))\.new$`)
-const DATA = /^(store\.snapshot(\.spare|\.damaged(-\d+)?)?|deletions-[1-9]\d*-[1-9]\d*\.log)$/
-
-/** Returns whether a directory has values, deletions or replicas. The incarnation and tokens cannot harm a cluster. */
-export const holdsData = async (disk: Disk, directory: string, isStoreUnused: boolean): Promise<boolean> =>
-  (await disk.readdir(directory)).some((name) => name === 'replicas' || (!isStoreUnused && DATA.test(name)))
 
 /** Removes the temporary files that a killed process left. Requires that there is no other writer. */
 export async function removeDrafts(disk: Disk, directory: string): Promise<void> {

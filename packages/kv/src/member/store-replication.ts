@@ -106,8 +106,7 @@ export class StoreReplication implements Replication {
     this.#expected = new ExpectedMembers(memberlist, store.link)
     if (node?.replication !== 'none') this.#attach()
     store.useLimits(this.#support)
-    const mayHaveData = (): boolean => memberlist.seeds.joined || memberlist.hasMerged || store.link.writeCount > 0
-    store.member = { ...this.#support.member, mayHaveData }
+    store.member = this.#support.member
     store.shutdown = memberlist.shutdown
     this.#published = publishedState(store, memberlist)
     const publishing = publishingOf(this.#published, node ? 'node' : 'replication')

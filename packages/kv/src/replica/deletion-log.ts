@@ -324,6 +324,16 @@ export function isValidLog({ length }: Uint8Array): boolean {
   return Number.isInteger(count) && count <= MAX_LOGGED_DELETIONS
 }
 
+/** Whether an encoded log records no deletions but those of `keys`. A record names its key only by a hash. */
+export function coversOnly(encoded: Uint8Array, keys: readonly string[]): boolean {
+  const bytes = Buffer.from(encoded.buffer, encoded.byteOffset, encoded.length)
+  if (!isValidLog(bytes) || bytes.readUIntBE(0, TIME_BYTES) > 0) return false
+  const places = new Set(keys.map(placeOf))
+  for (let offset = TIME_BYTES; offset < bytes.length; offset += RECORD_BYTES)
+    if (!places.has(bytes.readUInt32BE(offset + PLACE_OFFSET))) return false
+  return true
+}
+
 /**
  * Splits an encoded log into one or more logs of at most {@link RECORDS_PER_STEP} records. A malformed log is not
  * split.

@@ -24,6 +24,4 @@ export interface StoreMember {
     readonly verifyOutgoing?: boolean | undefined
   }
   readonly isPartOfNode: boolean
-  /** False while the member has neither joined nor met anyone, and the application has written nothing. */
-  mayHaveData(): boolean
 }
