@@ -6,7 +6,7 @@
 //   npm run bench -- --failover [--quick] [--json] [--write]
 //   npm run bench -- --large-state
 //   npm run bench -- --deletion-log
-//   npm run bench -- --release [--only key.set,request] [--quick]
+//   npm run bench -- --release [--only key.set,request] [--commit REF] [--quick]
 //   npm run bench -- --handover [--only throughput] [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --quorum [--only redis] [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --heap [--quick] [--json] [--write] [--profile DIR]
@@ -83,7 +83,7 @@ const suitesByOption = {
   members: ['propagation'],
   writes: ['propagation'],
   runs: ['propagation'],
-  commit: ['propagation'],
+  commit: ['propagation', 'release'],
   keys: ['cost'],
   checkout: ['change-path', 'start'],
   profile: ['propagation', 'messaging', 'cost', 'scaling', 'handover', 'quorum', 'heap', 'streams'],

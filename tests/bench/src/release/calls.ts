@@ -8,6 +8,7 @@ const ROUND_NS = 250e6
 const CPU_READING_INTERVAL_MS = 5
 const MAX_CALLS_PER_TURN = 256
 const LARGE_ENTRIES = 10_000
+const AN_HOUR = { ttlMs: 3_600_000 }
 
 const local = { bindAddress: '127.0.0.1', bindPort: 0 }
 const a = await createNode({ ...local, name: 'a' })
@@ -19,6 +20,10 @@ const count = a.kv.key(defineKey('count', { type: counter }))
 const record = a.kv.key(defineKey<Record<string, number>>('record'))
 const list = a.kv.key(defineKey<readonly { id: number; name: string }[]>('list'))
 const largeMap = a.kv.key(defineKey('large-map', { type: lastWriterMap<number>() }))
+type Session = { readonly id: number; readonly name: string }
+const sessions = a.kv.key(defineKey('sessions', { type: lastWriterMap<Session>() }))
+const scores = a.kv.key(defineKey('scores', { type: lastWriterMap<number>() }))
+const visitors = a.kv.key(defineKey('visitors', { type: orSet<string>() }))
 const ring = a.ring('ring', { replicationFactor: 1 })
 const topic = a.topic('topic')
 const names = Array.from({ length: 128 }, (_, index) => `name-${index}`)
@@ -53,6 +58,25 @@ const calls: Readonly<Record<string, (n: number) => unknown>> = {
     )
     await a.kv.whenPropagated(largeMap.name)
   },
+  'update that iterates over objects': (n) =>
+    sessions.update((value) => {
+      if (value.size === 0) return ids.reduce((all, id) => all.set(`user-${id}`, { id, name: nameOf(id) }), value)
+      let id = n
+      for (const [, session] of value) id += session.id
+      return value.set('sum', { id, name: 'sum' })
+    }),
+  'update that iterates over expiring numbers': (n) =>
+    scores.update((value) => {
+      if (value.size === 0) return ids.reduce((all, id) => all.set(`user-${id}`, id, AN_HOUR), value)
+      let highest = 0
+      for (const [, score] of value) highest = Math.max(highest, score)
+      return value.set('next', highest + (n % 2) + 1, AN_HOUR)
+    }),
+  'update that iterates over a set': () =>
+    visitors.update((value) => {
+      if (value.size === 0) return ids.reduce((all, id) => all.add(`user-${id}`), value)
+      return [...value].includes('guest') ? value.delete('guest') : value.add('guest')
+    }),
 }
 
 function cpuNs(): number {
