@@ -1,5 +1,6 @@
 /** The mutable copies that one call of an update function gets of the entries that it reads. */
 import { equalBytes } from '@hearsay/encoding/internal'
+import { surelyEncodes } from '@hearsay/encoding/plain-data'
 import { decodeValue, encodeBriefly, encodeStored } from './msgpack.ts'
 
 /** Whether `encoded` is the encoding of what `stored` decodes to, which differs from `stored` for a small `bigint`. */
@@ -21,7 +22,7 @@ export function isUnchangedCopy(encoded: Uint8Array, stored: Uint8Array): boolea
 /** Whether a copy no longer has the value that `bytes` encode. */
 export function hasChanged(value: object, bytes: Uint8Array): boolean {
   try {
-    return !encodesSameValue(encodeBriefly(value), bytes)
+    return !surelyEncodes(value, bytes) && !encodesSameValue(encodeBriefly(value), bytes)
   } catch {
     // Only a change can have made a decoded value impossible to encode.
     return true
@@ -35,25 +36,39 @@ interface Link {
   readonly bytes: Uint8Array
 }
 
+/** The size up to which comparing a copy with its entry costs less than finding that entry in a large map. */
+const SMALL_ENTRY_BYTES = 64
+
 export class OwnCopies {
+  // Invariant: `#index` has the first `#index.size` of `#reads`, and no read has a name after `#greatestName`.
+  readonly #reads: Link[] = []
   /** The copies by the array that they were decoded from, which no two entries share. */
-  #reads: Map<Uint8Array, Link> | undefined
+  #index: Map<Uint8Array, Link> | undefined
+  #greatestName = ''
   /** The latest `set` of each object since the first copy was made. */
   #sets: Map<object, Link> | undefined
   #lastSet: Link | undefined
 
   /** Returns the value of an entry, which is decoded on its first read. */
   read(name: string, bytes: Uint8Array): unknown {
-    const known = this.#reads?.get(bytes)
+    // An iteration reads the names in ascending order, so it repeats none and needs no index.
+    const known = this.#reads.length === 0 || name > this.#greatestName ? undefined : this.#indexed().get(bytes)
     if (known) return known.value
     const value = decodeValue(bytes)
-    if (typeof value === 'object' && value !== null)
-      this.#reads = (this.#reads ?? new Map()).set(bytes, { value, name, bytes })
+    if (typeof value !== 'object' || value === null) return value
+    this.#reads.push({ value, name, bytes })
+    if (name > this.#greatestName) this.#greatestName = name
     return value
   }
 
+  #indexed(): ReadonlyMap<Uint8Array, Link> {
+    this.#index ??= new Map()
+    for (const link of this.#reads.slice(this.#index.size)) this.#index.set(link.bytes, link)
+    return this.#index
+  }
+
   noteSet(name: string, value: unknown, bytes: Uint8Array): void {
-    if (!this.#reads || typeof value !== 'object' || value === null) return
+    if (this.#reads.length === 0 || typeof value !== 'object' || value === null) return
     this.#lastSet = { value, name, bytes }
     this.#sets = (this.#sets ?? new Map()).set(value, this.#lastSet)
   }
@@ -63,10 +78,13 @@ export class OwnCopies {
    * entry. `bytesIn` returns the encoding of an entry of the result.
    */
   hasLostChange(bytesIn: (name: string) => Uint8Array | undefined): boolean {
-    const isLost = ({ value, name, bytes }: Link): boolean => bytesIn(name) === bytes && hasChanged(value, bytes)
+    const isLost = ({ value, name, bytes }: Link): boolean =>
+      bytes.length <= SMALL_ENTRY_BYTES
+        ? hasChanged(value, bytes) && bytesIn(name) === bytes
+        : bytesIn(name) === bytes && hasChanged(value, bytes)
     // An object such as `{ ...copy }` shares parts with the copy, and no later `set` can have stored a change to them.
     const isLate = this.#lastSet !== undefined && isLost(this.#lastSet)
-    for (const read of this.#reads?.values() ?? [])
+    for (const read of this.#reads)
       if (isLost(this.#sets?.get(read.value) ?? read) || (isLate && hasChanged(read.value, read.bytes))) return true
     return false
   }

@@ -2,7 +2,7 @@
  * The MessagePack codec for plain data. Each function tries a single fast pass first. Invalid, unusual and very large
  * values go to the reference codec, so a getter in a value may be read more than once.
  */
-import type { BytePages, ByteWriter } from './bytes.ts'
+import { type BytePages, type ByteWriter, equalWindows } from './bytes.ts'
 import { fastDecode } from './plain-data/fast-decoder.ts'
 import { BUFFER_FULL, fastEncode } from './plain-data/fast-encoder.ts'
 import { Preparation } from './plain-data/prepare.ts'
@@ -45,6 +45,16 @@ export function assertData(value: unknown, path: string, invalid: InvalidData): 
   scratch ??= new Uint8Array(MAX_FAST_BYTES)
   if (isEncoding || encodeExclusively(value, scratch, 0) < 0)
     new Preparation(invalid, undefined).prepare(value, path, 0)
+}
+
+/**
+ * Whether `bytes` is the encoding of `value`, as far as one pass without allocation shows. Also returns false for
+ * invalid, unusual and very large values.
+ */
+export function surelyEncodes(value: unknown, bytes: Uint8Array): boolean {
+  if (isEncoding) return false
+  scratch ??= new Uint8Array(MAX_FAST_BYTES)
+  return encodeExclusively(value, scratch, 0) === bytes.length && equalWindows(scratch, 0, bytes, 0, bytes.length)
 }
 
 /** The size of the buffers that {@link encodePooledData} shares between values. */

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { ByteWriter, fromHex, toHex } from '../src/index.ts'
 import { fastDecode } from '../src/plain-data/fast-decoder.ts'
 import { referenceEncode } from '../src/plain-data/reference.ts'
-import { appendData, assertData, decodeData, encodeData, encodePooledData } from '../src/plain-data.ts'
+import { appendData, assertData, decodeData, encodeData, encodePooledData, surelyEncodes } from '../src/plain-data.ts'
 
 const invalid = (message: string): Error => new Error(message)
 
@@ -101,6 +101,13 @@ it('the plain data decoder rejects a __proto__ key on every attempt and in every
   const name = toHex(Buffer.from('__proto__'))
   for (const header of ['a9', 'a9', 'd909', 'da0009', 'db00000009'])
     expect(() => decodeData(fromHex(`82a16101${header}${name}81a16101`), invalid)).toThrow(/__proto__ is not allowed/)
+})
+
+it('surelyEncodes accepts only the whole encoding of a value', () => {
+  const bytes = Uint8Array.of(0x92, 1, 2)
+  const values = [[1, 2], [1, 3], [1], [1, 2, 3], [1, Symbol()]]
+  expect(values.map((value) => surelyEncodes(value, bytes))).toEqual([true, false, false, false, false])
+  expect(surelyEncodes([1, 2], Uint8Array.of(...bytes, 0))).toBe(false)
 })
 
 describe('assertData', () => {
