@@ -125,9 +125,14 @@ describe('a function that changes its argument', () => {
     [settings, (value) => value.users.reverse()],
     [settings, (value) => Object.assign(value.limits, { a: 2 })],
     [settings, (value) => (value.limits = { a: 2 })],
-    [settings, (value) => Object.assign(value.limits, { a: 1 })],
+    [settings, (value) => (value.limits = { a: 1 })],
     [settings, (value) => value.users.sort()],
+    [{ users: [1] }, (value) => value.users.reverse()],
     [['a'], (list) => list.splice(5, 1)],
+    [[{ id: 1 }], (list) => list.splice(0, 1)[0]],
+    [[{ id: 1 }], (list) => list.shift()],
+    [['a'], (list) => list.pop()],
+    [['a'], (list) => list.push('b')],
   ])('must not return a piece of it: %j, %s', async (stored, fn) => {
     const key = await keyWith(stored)
     await expect(key.update(fn)).rejects.toThrow(/nothing was written.*Return the changed value/)
@@ -150,6 +155,20 @@ describe('a function that changes its argument', () => {
     expect((await (await keyWith(stored)).update(fn)).value).toEqual(expected)
   })
 
+  it('gets the same copy for each read of an entry, in any order', async () => {
+    const key = new Stores().start('a').key(defineKey('k', { type: lastWriterMap<number[]>() }))
+    await key.update((map) => map.set('a', []).set('b', []).set('c', []))
+    await key.update((map) => {
+      const [b, first, second] = [map.get('b'), new Map(map), new Map(map)]
+      expect(first.get('b')).toBe(b)
+      for (const [name, list] of first) {
+        expect(second.get(name)).toBe(list)
+        expect(map.get(name)).toBe(list)
+      }
+      return map
+    })
+  })
+
   it('must not change a part of its copy that the last set has stored', async () => {
     const key = new Stores().start('a').key(defineKey('k', { type: lastWriterMap<{ tags: string[] }>() }))
     await key.update((map) => map.set('a', { tags: [] }))
@@ -163,6 +182,26 @@ describe('a function that changes its argument', () => {
     await expect(update(false)).rejects.toThrow('did not set it afterwards')
     expect(Object.fromEntries((await update(true)).value)).toEqual({ a: { tags: [] }, b: { tags: ['x'] } })
   })
+})
+
+const at = new Date(0)
+const history = { previous: { list: [{ id: 1 }], count: 2, none: null, at, bytes: Uint8Array.of(1) }, big: 5n }
+
+it.each<[fn: (value: typeof history) => unknown, expected: unknown]>([
+  [(value) => value.previous, history.previous],
+  [async (value) => value.previous, history.previous],
+  [(value) => value.previous.list, [{ id: 1 }]],
+  [(value) => value.previous.list.find(({ id }) => id === 1), { id: 1 }],
+  [(value) => value.previous.list.toSorted()[0], { id: 1 }],
+  [(value) => value.previous.at, at],
+  [(value) => value.previous.bytes, Uint8Array.of(1)],
+  [(value) => value.previous.count, 2],
+  [(value) => value.previous.none, null],
+])('a function may return a part of its unchanged argument: %s', async (fn, expected) => {
+  const key = new Stores().start('a').key(defineKey<unknown>('k'))
+  await key.set(history)
+  await key.update(fn as (value: unknown) => unknown)
+  expect(key.get()).toEqual(expected)
 })
 
 it('an update that iterates a map copies no bytes for each entry', async () => {

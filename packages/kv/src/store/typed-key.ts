@@ -13,11 +13,12 @@ import { noteLookup } from '../values/entry-edits.ts'
 import type { LastWriterMap } from '../values/last-writer-map.ts'
 import { decodeValue, encodeWritten } from '../values/msgpack.ts'
 import type { OrSet } from '../values/or-set.ts'
-import { hasChanged, isUnchangedCopy } from '../values/own-copies.ts'
+import { isUnchangedCopy } from '../values/own-copies.ts'
 import { NAME, type Register, register } from '../values/register.ts'
 import { surplusOfDelete } from './arguments.ts'
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
 import { assertFunction, type CasOptions, type UpdatedValue, type UpdateResult, withValueOf } from './edits.ts'
+import { assertChangeReturned, trackParts } from './returned-parts.ts'
 import { assertNotTransformedAgain, mutableCopyOf, parse } from './schemas.ts'
 import type { WatchOptions } from './subscribers.ts'
 import type { WarnOfKey } from './warnings.ts'
@@ -253,47 +254,6 @@ function valueKey(
     watch: (options = {}, surplus?: unknown) => watchKey(store, name, get, options, surplus, warn),
   }
   return key
-}
-
-const spliced = new WeakSet<object>()
-
-/** Marks what `splice` returns, whose contents do not tell it from a result of `slice` or `map`. */
-const SPLICE: PropertyDescriptor = {
-  value(this: unknown[], ...args: [number, number]): unknown[] {
-    const removed = Array.prototype.splice.apply(this, args)
-    spliced.add(removed)
-    return removed
-  },
-}
-
-/** Lists the objects in a function's argument, and gives its arrays {@link SPLICE} as a hidden method. */
-function trackParts(value: unknown, parts: object[] = []): object[] {
-  if (typeof value !== 'object' || value === null) return parts
-  parts.push(value)
-  if (Array.isArray(value)) for (const item of Object.defineProperty(value, 'splice', SPLICE)) trackParts(item, parts)
-  else if (!(value instanceof Uint8Array)) for (const name in value) trackParts((value as never)[name], parts)
-  return parts
-}
-
-/** Like `Object.values(part).includes(child)`, without an array for each part of a large value. */
-function hasChild(part: object, child: unknown): boolean {
-  if (Array.isArray(part)) return part.includes(child)
-  if (!(part instanceof Uint8Array)) for (const name in part) if ((part as never)[name] === child) return true
-  return false
-}
-
-/**
- * Throws VALUE_INVALID if a function has returned a piece of its argument, the first of `parts`, or has changed it and
- * returned a primitive. A piece is refused even without a change, as after sorting a list that was sorted already.
- */
-function assertChangeReturned(name: string, stored: Uint8Array, parts: readonly object[], result: unknown): void {
-  if (parts.length === 0 || result === parts[0]) return
-  const has = (part: object): boolean => part === result || hasChild(part, result)
-  if (Object(result) === result ? !spliced.has(result!) && !parts.some(has) : !hasChanged(parts[0]!, stored)) return
-  throw new KvError(
-    'VALUE_INVALID',
-    `${shown(name)}: nothing was written, because the update function returned a part of its argument or what it removed, or changed it and returned a primitive. Return the changed value: (list) => { list.splice(1, 1); return list }. To store only that part, return a copy of it.`,
-  )
 }
 
 /**
