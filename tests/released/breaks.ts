@@ -19,4 +19,4 @@ export interface Break {
   readonly edits?: readonly Edit[]
 }
 
-export const BREAKS: readonly Break[] = []
+export const BREAKS: readonly Break[] = [{ changeset: 'deadline-is-stated' }]

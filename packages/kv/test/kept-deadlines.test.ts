@@ -1,6 +1,15 @@
-// A write that is computed from an expiring value keeps its deadline, on whichever member it is made.
+// A write keeps, clears or renews a deadline as its function states, on whichever member it is made.
 import { expect, it } from 'vitest'
-import { counter, defineKey, type KvStore, type LastWriterMap, lastWriterMap, orSet, register } from '../src/index.ts'
+import {
+  counter,
+  defineKey,
+  type KvStore,
+  type LastWriterMap,
+  lastWriterMap,
+  type OrSet,
+  orSet,
+  register,
+} from '../src/index.ts'
 import { Stores } from './stores.ts'
 
 const ttl = { ttlMs: 60_000 }
@@ -14,13 +23,14 @@ type Write = (store: KvStore) => Promise<unknown>
 const setKey: Write = (store) => plain(store).set(1, ttl)
 const setEntry: Write = (store) => map(store).update((m) => m.set('a', 1, ttl))
 const addElement: Write = (store) => set(store).update((s) => s.add(1, ttl))
-const incrementAll =
-  (entriesOf: (map: LastWriterMap<number>) => Iterable<readonly [string, number]>): Write =>
+const editMap =
+  (edit: (map: LastWriterMap<number>) => LastWriterMap<number>): Write =>
   (store) =>
-    map(store).update((m) => {
-      for (const [name, value] of entriesOf(m)) m = m.set(name, value + 1)
-      return m
-    })
+    map(store).update(edit)
+const editSet =
+  (edit: (set: OrSet<number>) => OrSet<number>): Write =>
+  (store) =>
+    set(store).update(edit)
 
 it.each<[string, first: Write, second: Write, json: string, isKept: boolean]>([
   ['key.update', setKey, (store) => plain(store).update((n) => n! + 1), '2', true],
@@ -35,9 +45,45 @@ it.each<[string, first: Write, second: Write, json: string, isKept: boolean]>([
     true,
   ],
   ['an entry that is only set', setEntry, (store) => map(store).update((m) => m.set('a', 2)), '{"a":2}', false],
-  ['an entry in a for-of loop', setEntry, incrementAll((m) => m), '{"a":2}', true],
-  ['an entry from entries()', setEntry, incrementAll((m) => m.entries()), '{"a":2}', true],
-  ['an entry from a native copy', setEntry, incrementAll((m) => new Map(m)), '{"a":2}', true],
+  ['an entry that is counted with size', setEntry, editMap((m) => m.set('a', m.size + 1)), '{"a":2}', false],
+  ['an entry that is serialized', setEntry, editMap((m) => m.set('a', JSON.stringify(m).length)), '{"a":7}', false],
+  [
+    'an entry that is read in a loop',
+    setEntry,
+    editMap((m) => [...m].reduce((next, [name]) => next.set(name, m.get(name)! + 1), m)),
+    '{"a":2}',
+    true,
+  ],
+  [
+    'an entry that is read before a loop',
+    setEntry,
+    editMap((m) => m.set('a', m.get('a')! + [...m].length)),
+    '{"a":2}',
+    true,
+  ],
+  [
+    'an entry that is deleted and set in a loop',
+    setEntry,
+    editMap((m) =>
+      [...m].reduce(
+        (next, [name, n]) =>
+          next
+            .delete(name)
+            .set(name, 0)
+            .set(name, n + 1),
+        m,
+      ),
+    ),
+    '{"a":2}',
+    false,
+  ],
+  [
+    'an entry that is renewed in a loop',
+    setEntry,
+    editMap((m) => [...m].reduce((next, [name, n]) => next.set(name, n + 1, ttl), m)),
+    '{"a":2}',
+    false,
+  ],
   [
     'an entry that is only looked up and printed',
     setEntry,
@@ -46,11 +92,32 @@ it.each<[string, first: Write, second: Write, json: string, isKept: boolean]>([
     false,
   ],
   [
-    'an element in a loop',
+    'an element that is counted and left alone',
     addElement,
-    (store) => set(store).update((s) => [...s].reduce((next, value) => next.add(value).add(value), s)),
+    editSet((s) => ([...s].length > 9 || s.has(1) ? s : s.add(1))),
     '[1]',
     true,
+  ],
+  [
+    'an element that is deleted and added in a loop',
+    addElement,
+    editSet((s) => [...s].reduce((next, value) => next.delete(value).add(value).add(value), s)),
+    '[1]',
+    false,
+  ],
+  [
+    'an element that is renewed in a loop',
+    addElement,
+    editSet((s) => [...s].reduce((next, value) => next.add(value, ttl), s)),
+    '[1]',
+    false,
+  ],
+  [
+    'an element that is counted with size, looked up and printed',
+    addElement,
+    editSet((s) => (s.size > 0 && s.has(1) && `${s}` && JSON.stringify(s) ? s.add(1) : s)),
+    '[1]',
+    false,
   ],
   ['an element that is only added', addElement, (store) => set(store).update((s) => s.add(1)), '[1]', false],
   [
@@ -81,4 +148,63 @@ it.each<[string, first: Write, second: Write, json: string, isKept: boolean]>([
   expect(reads()).toEqual([json, json])
   await stores.system.advance(2000)
   expect(reads()).toEqual(isKept ? [undefined, undefined] : [json, json])
+})
+
+it.each<[string, (collection: Iterable<unknown> & { entries?(): unknown; values?(): unknown }) => unknown]>([
+  ['spread', (all) => [...all].length],
+  ['destructuring', ([first]) => first],
+  ['a native copy', (all) => new Set(all)],
+  ['an iterator method', (all) => ((all.entries?.() ?? all.values?.()) as IteratorObject<unknown>).forEach(() => {})],
+  ['several iterations', (all) => [...all, ...all]],
+])('after %s, a write of an expiring entry without a stated deadline rejects', async (_, iterate) => {
+  const stores = new Stores()
+  const [a, b] = [stores.start('a'), stores.start('b')]
+  await Promise.all([setEntry(a), addElement(b)])
+  const before = [a.snapshot(), b.snapshot()]
+  const rejection = (remedies: RegExp) => ({ code: 'VALUE_INVALID', message: expect.stringMatching(remedies) })
+  await expect(
+    map(a).update(async (m) => {
+      iterate(m)
+      await null
+      return m.set('b', 1).set('a', 2)
+    }),
+  ).rejects.toMatchObject(rejection(/"a".*map\.get\(name\).*map\.delete\(name\)\.set\(name, value\).*ttlMs/))
+  await expect(
+    set(b).update((s) => {
+      iterate(s)
+      return s.has(1) ? s.add(1) : s
+    }),
+  ).rejects.toMatchObject(rejection(/set\.has\(value\).*set\.delete\(value\)\.add\(value\).*ttlMs/))
+  expect([a.snapshot(), b.snapshot()]).toEqual(before)
+})
+
+it('a loop may prune expiring entries, rewrite permanent ones and add new ones', async () => {
+  const stores = new Stores()
+  const [a, b] = [stores.start('a'), stores.start('b')]
+  await map(a).update((m) => m.set('pruned', 0, ttl).set('expiring', 1, ttl).set('permanent', 2))
+  await set(b).update((s) => s.add(0, ttl).add(1, ttl).add(2))
+  await map(a).update((m) => {
+    for (const [name, n] of m) m = n === 0 ? m.delete(name) : n === 2 ? m.set(name, 3) : m
+    return m.set('new', 4)
+  })
+  await set(b).update((s) => {
+    for (const n of s) s = n === 0 ? s.delete(n) : n === 2 ? s.add(n) : s
+    return s.add(4)
+  })
+  const reads = () => [Object.fromEntries(map(a).get()), [...set(b).get()]]
+  expect(reads()).toEqual([{ expiring: 1, permanent: 3, new: 4 }, [1, 2, 4]])
+  await stores.system.advance(61_000)
+  expect(reads()).toEqual([{ permanent: 3, new: 4 }, [2, 4]])
+})
+
+it('an entry that an iteration has not reached becomes permanent', async () => {
+  const stores = new Stores()
+  const key = map(stores.start('a'))
+  await key.update((m) => m.set('a', 1, ttl).set('b', 2, ttl))
+  await key.update((m) => {
+    const [first] = m
+    return m.set('b', first![1])
+  })
+  await stores.system.advance(61_000)
+  expect(Object.fromEntries(key.get())).toEqual({ b: 1 })
 })

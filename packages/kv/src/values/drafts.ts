@@ -3,6 +3,7 @@
  * state that belongs to one call of the function. A state that was read from a store is frozen, and cannot be edited.
  */
 import { KvError } from '../types/errors.ts'
+import type { IteratedEntries } from './iterated-entries.ts'
 import { OwnCopies } from './own-copies.ts'
 import { isReadOf } from './shared-value.ts'
 
@@ -38,8 +39,9 @@ export class UpdateCall {
   unusedCount = 0
   /** Whether the function has set a value that was already stored. */
   hasRewrite = false
-  /** The names of the entries with a deadline whose values the function has received. */
+  /** The names of the entries with a deadline whose values the function has read by name. */
   expiringReads: Set<string> | undefined
+  iterated: IteratedEntries | undefined
   /** What the function of a newcomer has found for the entries of which the cluster may have a better value. */
   doubts: Map<string, FoundEntry | undefined> | undefined
   /** Whether the function has found that there are no entries at all. */

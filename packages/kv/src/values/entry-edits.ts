@@ -1,14 +1,16 @@
 /** How an update function reads and sets a last-writer-wins entry: the value of a register, or one entry of a map. */
 import type { BytePages } from '@hearsay/encoding'
 import { equalBytes } from '@hearsay/encoding/internal'
+import { shown } from '@hearsay/runtime/internal'
 import { lifetimeOf, type WriteOptions } from './common.ts'
 import { assertNotStoredObject, type UpdateCall, use } from './drafts.ts'
+import { unstatedDeadline } from './iterated-entries.ts'
 import { Written } from './lww-value.ts'
 import { encodeBriefly, encodeWritten } from './msgpack.ts'
 
 type Found = Written<unknown> | undefined
 
-/** Records that an update function has looked up an entry, and whether it has received the value. */
+/** Records that an update function has looked up an entry, and whether it has read the value by its name. */
 export function noteLookup(call: UpdateCall | undefined, name: string, found: Found, isRead: boolean): void {
   if (call === undefined) return
   if (isRead && found?.expiresAtMs !== undefined) call.expiringReads = (call.expiringReads ?? new Set()).add(name)
@@ -34,6 +36,15 @@ function isProvisional({ newcomer, doubts, hasFoundEmpty }: UpdateCall, name: st
   return found.isProvisional && !newcomer.hasHadPeer
 }
 
+/** Returns the entry whose deadline a `set` without `ttlMs` keeps, if any. Throws VALUE_INVALID if that is unclear. */
+function keptDeadline(call: UpdateCall, name: string, before: Found): Found {
+  if (!before?.isVisible || before.expiresAtMs === undefined) return undefined
+  if (call.expiringReads?.has(name)) return before
+  if (!call.iterated?.has(name)) return undefined
+  const write = `map.set(): the entry ${shown(name)}`
+  throw unstatedDeadline(write, 'call map.get(name) first', 'map.delete(name).set(name, value)')
+}
+
 /** Returns the edit that sets an entry of `state`, whose bytes may be a view of `pages`. Throws VALUE_INVALID. */
 export function entryEdit<T>(
   state: object,
@@ -51,7 +62,7 @@ export function entryEdit<T>(
   call?.copies.noteSet(name, value, bytes)
   const isRewrite = isSame && before.expiresAtMs === undefined && (before.isStamped || before.isRewrite)
   if (call && isRewrite) call.hasRewrite = true
-  const deadlineOf = ttlMs === undefined && before?.isVisible && call?.expiringReads?.has(name) ? before : undefined
+  const deadlineOf = call && ttlMs === undefined ? keptDeadline(call, name, before) : undefined
   const terms = { ttlMs, deadlineOf, isRewrite, isProvisional: call !== undefined && isProvisional(call, name, bytes) }
   return Written.edit(bytes, terms) // mutant: apply-rewrites
 }
