@@ -150,11 +150,14 @@ it.each<[string, first: Write, second: Write, json: string, isKept: boolean]>([
   expect(reads()).toEqual(isKept ? [undefined, undefined] : [json, json])
 })
 
-it.each<[string, (collection: Iterable<unknown> & { entries?(): unknown; values?(): unknown }) => unknown]>([
+it.each<[string, (collection: LastWriterMap<number> | OrSet<number>) => unknown]>([
   ['spread', (all) => [...all].length],
   ['destructuring', ([first]) => first],
-  ['a native copy', (all) => new Set(all)],
-  ['an iterator method', (all) => ((all.entries?.() ?? all.values?.()) as IteratorObject<unknown>).forEach(() => {})],
+  ['a native copy', (all) => new Set<unknown>(all)],
+  [
+    'an iterator method',
+    (all) => Iterator.from<unknown>('entries' in all ? all.entries() : all.values()).forEach(() => {}),
+  ],
   ['several iterations', (all) => [...all, ...all]],
 ])('after %s, a write of an expiring entry without a stated deadline rejects', async (_, iterate) => {
   const stores = new Stores()
