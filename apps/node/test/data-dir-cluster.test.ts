@@ -175,9 +175,7 @@ it('a start with a mistyped key leaves the directory free, although it has joine
   await mistyped.ring('workers').join()
   await mistyped.publish('load', 1)
   await mistyped.leave()
-  const member = await startWith(first)
-  await member.ring('workers').join()
-  await member.leave()
+  expect((await startWith(first)).joined).toBe(true)
 })
 
 it.each([
