@@ -211,3 +211,12 @@ it('an entry that an iteration has not reached becomes permanent', async () => {
   await stores.system.advance(61_000)
   expect(Object.fromEntries(key.get())).toEqual({ b: 1 })
 })
+
+it('an iteration over numbers reaches them by their value', async () => {
+  const key = set(new Stores().start('a'))
+  await key.update((s) => s.add(-300, ttl).add(2, ttl).add(1000, ttl))
+  const addAfterTwo = (value: number) => key.update((s) => (Iterator.from(s).find((n) => n === 2) ? s.add(value) : s))
+  await expect(addAfterTwo(-300)).rejects.toThrow('only iterated')
+  await expect(addAfterTwo(2)).rejects.toThrow('only iterated')
+  await expect(addAfterTwo(1000)).resolves.toMatchObject({ changed: true })
+})

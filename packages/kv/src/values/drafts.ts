@@ -3,7 +3,7 @@
  * state that belongs to one call of the function. A state that was read from a store is frozen, and cannot be edited.
  */
 import { KvError } from '../types/errors.ts'
-import type { IteratedEntries } from './iterated-entries.ts'
+import type { Iteration } from './iterations.ts'
 import { OwnCopies } from './own-copies.ts'
 import { isReadOf } from './shared-value.ts'
 
@@ -41,8 +41,8 @@ export class UpdateCall {
   hasRewrite = false
   /** The names of the entries with a deadline whose values the function has read by name. */
   expiringReads: Set<string> | undefined
-  iterated: IteratedEntries | undefined
-  /** What the function of a newcomer has found for the entries of which the cluster may have a better value. */
+  iterations: Iteration[] | undefined
+  /** What the function of a newcomer has found by name, where the cluster may have a better value. */
   doubts: Map<string, FoundEntry | undefined> | undefined
   /** Whether the function has found that there are no entries at all. */
   hasFoundEmpty = false

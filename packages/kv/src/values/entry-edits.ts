@@ -3,20 +3,27 @@ import type { BytePages } from '@hearsay/encoding'
 import { equalBytes } from '@hearsay/encoding/internal'
 import { shown } from '@hearsay/runtime/internal'
 import { lifetimeOf, type WriteOptions } from './common.ts'
-import { assertNotStoredObject, type UpdateCall, use } from './drafts.ts'
-import { unstatedDeadline } from './iterated-entries.ts'
+import { assertNotStoredObject, type Newcomer, type UpdateCall, use } from './drafts.ts'
+import { findIterated, unstatedDeadline } from './iterations.ts'
 import { Written } from './lww-value.ts'
 import { encodeBriefly, encodeWritten } from './msgpack.ts'
 
 type Found = Written<unknown> | undefined
 
+/**
+ * Whether the cluster may have a better value than the one that a newcomer has found. A value from before its start is
+ * provisional, or may come from an outdated snapshot.
+ */
+const isDoubtful = (found: Found, { startedAtMs }: Newcomer): boolean =>
+  !found?.isVisible || (found.isStamped && found.timestampMs < startedAtMs)
+
+const expires = (found: Found): boolean => found?.isVisible === true && found.expiresAtMs !== undefined
+
 /** Records that an update function has looked up an entry, and whether it has read the value by its name. */
 export function noteLookup(call: UpdateCall | undefined, name: string, found: Found, isRead: boolean): void {
   if (call === undefined) return
   if (isRead && found?.expiresAtMs !== undefined) call.expiringReads = (call.expiringReads ?? new Set()).add(name)
-  // A value from before the start is provisional, or may come from an outdated snapshot.
-  if (call.newcomer && (!found?.isVisible || (found.isStamped && found.timestampMs < call.newcomer.startedAtMs)))
-    call.doubts = (call.doubts ?? new Map()).set(name, found)
+  if (call.newcomer && isDoubtful(found, call.newcomer)) call.doubts = (call.doubts ?? new Map()).set(name, found)
 }
 
 /** Returns the value of an entry of `state`: a mutable copy for an update function, and otherwise frozen. */
@@ -28,9 +35,12 @@ export function readEntry<T>(state: object, name: string, found: Written<T> | un
 }
 
 /** Whether setting an entry to `bytes` rests on a lookup that may have missed the cluster's value. */
-function isProvisional({ newcomer, doubts, hasFoundEmpty }: UpdateCall, name: string, bytes: Uint8Array): boolean {
-  if (newcomer === undefined || !(hasFoundEmpty || doubts?.has(name))) return false
-  const found = doubts?.get(name)
+function isProvisional(call: UpdateCall, name: string, bytes: Uint8Array): boolean {
+  const { newcomer, doubts, hasFoundEmpty } = call
+  if (newcomer === undefined) return false
+  const isLookedUp = doubts?.has(name)
+  const found = isLookedUp ? doubts!.get(name) : findIterated<Found>(call, name, (each) => isDoubtful(each, newcomer))
+  if (!(hasFoundEmpty || isLookedUp || found)) return false
   if (found?.bytes === undefined || equalBytes(found.bytes, bytes)) return true
   // Once a member has peers, a change to a provisional value is ordered among theirs by its time.
   return found.isProvisional && !newcomer.hasHadPeer
@@ -38,9 +48,9 @@ function isProvisional({ newcomer, doubts, hasFoundEmpty }: UpdateCall, name: st
 
 /** Returns the entry whose deadline a `set` without `ttlMs` keeps, if any. Throws VALUE_INVALID if that is unclear. */
 function keptDeadline(call: UpdateCall, name: string, before: Found): Found {
-  if (!before?.isVisible || before.expiresAtMs === undefined) return undefined
+  if (!expires(before)) return undefined
   if (call.expiringReads?.has(name)) return before
-  if (!call.iterated?.has(name)) return undefined
+  if (!findIterated(call, name, expires)) return undefined
   const write = `map.set(): the entry ${shown(name)}`
   throw unstatedDeadline(write, 'call map.get(name) first', 'map.delete(name).set(name, value)')
 }

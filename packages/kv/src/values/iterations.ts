@@ -1,32 +1,40 @@
-/** The expiring entries that one call of an update function has iterated over. */
+/** Which entries an update function has iterated over. Iteration is in sorted order, so the last name tells. */
 import { KvError } from '../types/errors.ts'
+import type { ChunkedMap } from './chunked-map.ts'
+import { isBefore, type SortKey } from './sorted-slots.ts'
 
-export class IteratedEntries {
-  /** The names of the latest iteration. Few functions ask for one, and a list fills several times faster than a set. */
-  readonly #latest: string[] = []
-  readonly #earlier = new Set<string>()
-
-  /** Moves the list into the set, so that repeated iterations take no more memory. */
-  index(): void {
-    for (const name of this.#latest) this.#earlier.add(name)
-    this.#latest.length = 0
-  }
-
-  add(name: string): void {
-    this.#latest.push(name)
-  }
-
-  has(name: string): boolean {
-    this.index()
-    return this.#earlier.has(name)
-  }
+/** The progress of one iteration over a map or a set. */
+export interface Iteration {
+  readonly parts: ChunkedMap<{ readonly isVisible: boolean }>
+  readonly keyOf: (name: string) => SortKey
+  /** The name of the latest entry that the function has received. */
+  last: string | undefined
 }
 
-/** Prepares the call of an update function for an iteration, and returns the record to which that adds its entries. */
-export function beginIteration(call: { iterated: IteratedEntries | undefined }): IteratedEntries {
-  call.iterated ??= new IteratedEntries()
-  call.iterated.index()
-  return call.iterated
+interface Iterating {
+  iterations: Iteration[] | undefined
+}
+
+/** Records an iteration in the order of `keyOf`. The caller advances `last`. */
+export function beginIteration(
+  call: Iterating,
+  parts: Iteration['parts'],
+  keyOf: Iteration['keyOf'] = String,
+): Iteration {
+  const iteration: Iteration = { parts, keyOf, last: undefined }
+  call.iterations ??= []
+  call.iterations.push(iteration)
+  return iteration
+}
+
+/** Returns a matching version of an entry that an iteration has yielded, if there is one. */
+export function findIterated<P>(call: Iterating, name: string, matches: (part: P) => boolean): P | undefined {
+  for (const { parts, keyOf, last } of call.iterations ?? []) {
+    if (last === undefined || isBefore(keyOf(last), keyOf(name))) continue
+    const part = parts.get(name)
+    if (part?.isVisible && matches(part as P)) return part as P
+  }
+  return undefined
 }
 
 /**

@@ -3,7 +3,7 @@
 /** What a name is sorted by. Numbers come before strings. */
 export type SortKey = number | string
 
-const isBefore = (a: SortKey, b: SortKey): boolean => (typeof a === typeof b ? a < b : typeof a === 'number')
+export const isBefore = (a: SortKey, b: SortKey): boolean => (typeof a === typeof b ? a < b : typeof a === 'number')
 
 export class SortedSlots {
   // Invariant: `#slots` has each position of `#keys` once, in the order of the keys.
