@@ -85,7 +85,8 @@ export class MemoryStream implements TransportStream {
         this.remote,
         `more than ${MAX_STREAM_QUEUE_BYTES} bytes are queued on one stream`,
       )
-      return this.destroy()
+      this.#send({ kind: 'reset' })
+      return this.#close(closedEarly(this.remote))
     }
     this.#unreadBytes += bytes.length
     // Copy the data, since the receiver may modify it.

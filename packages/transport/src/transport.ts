@@ -157,7 +157,7 @@ export interface TransportStream {
   writeAll?(pieces: readonly Uint8Array[]): void
   /** Half-closes the stream once the queued data has been sent. */
   end(): void
-  /** Closes the stream immediately and discards queued data. */
+  /** Closes the stream without waiting for the peer, which gets an error instead of an end if data is discarded. */
   destroy(): void
   /**
    * Marks the stream as persistent rather than used for a single exchange. A transport that limits connections counts
@@ -261,7 +261,10 @@ export interface Transport {
    * queue.
    */
   hasBacklog?(): boolean
-  /** Stops listening and closes every stream and socket. Resolves when all are closed. */
+  /**
+   * Stops listening and closes every stream and socket. Resolves when all are closed. A stream's peer gets an error
+   * instead of an end if data is discarded.
+   */
   close(): Promise<void>
 }
 

@@ -23,6 +23,7 @@ it('the datagram sender forgets the oldest of more than 8192 peers', () => {
 
 class IdleSocket extends EventEmitter {
   destroyed = false
+  writableLength = 0
 
   resume(): void {}
 
@@ -39,7 +40,7 @@ it('a kept connection above the limit closes the oldest, unless another has clos
   Object.defineProperty(transport, 'handler', { value: seen })
   const keep = () => {
     const socket = new IdleSocket()
-    transport.emitStream(socket, '127.0.0.1:1')
+    transport.emitStream({ socket, raw: socket }, '127.0.0.1:1')
     seen.streams.pop()!.stream.keepOpen!()
     return socket
   }

@@ -387,7 +387,7 @@ it('SocketStream delivers data in order, at most one end and one close, whenever
   await fc.assert(
     fc.property(steps, async (actions) => {
       const socket = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() }).pause()
-      const stream = new SocketStream(socket as Socket, peerOf(0), new Counters())
+      const stream = new SocketStream({ socket: socket as Socket, raw: socket as Socket }, peerOf(0), new Counters())
       let received: RecordedStream | undefined
       let written = ''
       for (const [index, action] of actions.entries()) {

@@ -20,7 +20,7 @@ import {
 import { type BindOptions, bindChecks } from './bind-options.ts'
 import { encodePacketFrame, PacketReader, type PacketReaderEvents, streamConnection } from './dskit-packets.ts'
 import { SocketTransport } from './socket-transport.ts'
-import { SocketStream } from './tcp.ts'
+import { type Connection, SocketStream } from './tcp.ts'
 import { acceptTls, afterDialError, isCertificateRejected, TlsIdentity } from './tls.ts'
 import type { TlsOptions } from './tls-options.ts'
 import { type WaitingPacket, WriterPool } from './writer-pool.ts'
@@ -235,11 +235,11 @@ class DskitTcpTransport extends SocketTransport {
     for (const pool of writers) pool.close()
   }
 
-  protected override dialled(socket: Socket, to: Address): TransportStream {
+  protected override dialled(connection: Connection, to: Address): SocketStream {
     const { tls } = this
-    socket.write(Uint8Array.of(streamConnection))
+    connection.socket.write(Uint8Array.of(streamConnection))
     const explain = tls && ((error: Error, hasReceivedData: boolean) => afterDialError(to, error, hasReceivedData, tls))
-    return new SocketStream(socket, to, this.counters, explain)
+    return new SocketStream(connection, to, this.counters, explain)
   }
 
   protected accepted(raw: Socket, remote: Address): void {
@@ -308,7 +308,7 @@ class DskitTcpTransport extends SocketTransport {
     const { tls } = this
     let socket: Socket
     try {
-      socket = await this.connect(to, { timeoutMs })
+      socket = (await this.connect(to, { timeoutMs })).socket
     } catch (error) {
       const { code, message } = error as TransportError
       return { reason: code === 'TLS_FAILED' ? 'tls-failed' : 'dial-failed', detail: message }
@@ -356,7 +356,7 @@ class DskitTcpTransport extends SocketTransport {
     })
   }
 
-  #events(remote: Address, connection: Socket): PacketReaderEvents {
+  #events(remote: Address, raw: Socket): PacketReaderEvents {
     const { metrics, counters } = this
     return {
       packetBegun: () => metrics.packets_received_total++,
@@ -372,7 +372,7 @@ class DskitTcpTransport extends SocketTransport {
       },
       stream: (socket) => {
         if (this.handler !== undefined) metrics.incoming_streams_total++
-        this.emitStream(socket, remote, connection)
+        this.emitStream({ socket, raw }, remote)
       },
       unknown: () => metrics.unknown_connections_total++,
       dropped: (reason, detail) => counters.dropped(reason, remote, detail),

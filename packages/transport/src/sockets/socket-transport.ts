@@ -35,7 +35,7 @@ import { DialSources } from './dial-sources.ts'
 import { exposureOf } from './exposure.ts'
 import { InboundConnections } from './inbound-connections.ts'
 import { bindFirstFree, portRangeProblems } from './port-range.ts'
-import { Connections, dialTcp, SocketStream } from './tcp.ts'
+import { type Connection, Connections, dialTcp, SocketStream } from './tcp.ts'
 import { TcpListener } from './tcp-listener.ts'
 import type { TlsIdentity } from './tls.ts'
 
@@ -45,7 +45,7 @@ export const MAX_SEED_ROUTES = 16
 /** Maximum number of persistent inbound connections: 8,192 for the application's streams, and as many for members. */
 export const MAX_KEPT_CONNECTIONS = 16_384
 
-/** Grace period for inbound packets that are still being received when the transport closes. */
+/** Grace period, when the transport closes, for packets that are being received and for ended streams with queued data. */
 const FINISH_MS = 500
 
 /** Maximum number of bind addresses of one transport. @limit */
@@ -84,8 +84,8 @@ export abstract class SocketTransport implements Transport {
   readonly #configuredIp: string | undefined
   readonly #inbound: InboundConnections
   readonly #kept = new InboundConnections(MAX_KEPT_CONNECTIONS)
-  /** Inbound connections that have been passed to the handler as streams. */
-  readonly #streams = new Set<Socket>()
+  /** The open streams, inbound and dialled, by their TCP socket. */
+  readonly #streams = new Map<Socket, SocketStream>()
   readonly #dials = new DialBudget(realSchedule)
   #sockets: readonly BoundSocket[] = []
   // Invariant: the transport is `open` at most once, and `closed` is final. A packet sent in any other phase than
@@ -156,18 +156,18 @@ export abstract class SocketTransport implements Transport {
   async dial(to: Address, options: DialOptions): Promise<TransportStream> {
     if (this.#phase !== 'open') throw notOpen(to)
     try {
-      const socket = await this.#dials.within(to, options, async () => {
+      const connection = await this.#dials.within(to, options, async () => {
         // The transport may have closed while the dial was queued.
         if (this.#phase !== 'open') throw notOpen(to)
         return this.connect(to, options)
       })
       if (this.#isClosed()) {
-        socket.destroy()
+        connection.socket.destroy()
         throw notOpen(to)
       }
       this.counters.streamsOpened++
       this.counters.activity++
-      return this.dialled(socket, to)
+      return this.#track(connection, this.dialled(connection, to))
     } catch (error) {
       this.metrics.outgoing_stream_errors_total++
       throw error
@@ -186,8 +186,9 @@ export abstract class SocketTransport implements Transport {
       // Stop listening first: dskit logs a warning for a connection that is closed early, but not for one that is
       // refused.
       const { closed } = await this.#stopListening()
+      const streamsClosed = this.#closeStreams()
       await this.finishSending()
-      await this.#inbound.idle(FINISH_MS)
+      await Promise.all([this.#inbound.idle(FINISH_MS), streamsClosed])
       this.#isReleased = true
       await Promise.all([this.#release(), closed])
       this.#handler = undefined
@@ -197,7 +198,7 @@ export abstract class SocketTransport implements Transport {
   }
 
   /** Opens a connection for a stream or a packet. Rejects like {@link dialTcp}. */
-  protected async connect(to: Address, options: DialOptions): Promise<Socket> {
+  protected async connect(to: Address, options: DialOptions): Promise<Connection> {
     const ip = this.sources && parseAddress(to)?.ip
     const localAddress = ip && (await this.sources?.towards(ip))
     if (this.#isReleased) throw notOpen(to)
@@ -218,25 +219,24 @@ export abstract class SocketTransport implements Transport {
   protected bound(_sockets: readonly BoundSocket[]): void {}
 
   /** Wraps a newly dialled socket in a stream. */
-  protected dialled(socket: Socket, to: Address): TransportStream {
-    return new SocketStream(socket, to, this.counters)
+  protected dialled(connection: Connection, to: Address): SocketStream {
+    return new SocketStream(connection, to, this.counters)
   }
 
   /** Called for each accepted connection. */
   protected abstract accepted(socket: Socket, remote: Address): void
 
-  /** Passes an inbound stream to the handler. With TLS, `connection` is the underlying TCP socket. */
-  protected emitStream(socket: Socket, remote: Address, connection: Socket = socket): void {
+  /** Passes an inbound stream to the handler. */
+  protected emitStream(connection: Connection, remote: Address): void {
+    const { socket, raw } = connection
     const { handler } = this
     if (handler === undefined) return void socket.destroy()
     this.counters.streamsAccepted++
-    this.#streams.add(connection)
-    connection.once('close', () => this.#streams.delete(connection))
-    const stream = new SocketStream(socket, remote, this.counters, undefined, () => {
-      this.#inbound.remove(connection, remote)
-      if (!connection.destroyed) this.#count(this.#kept, connection, remote)
+    const stream = new SocketStream(connection, remote, this.counters, undefined, () => {
+      this.#inbound.remove(raw, remote)
+      if (!raw.destroyed) this.#count(this.#kept, raw, remote)
     })
-    handler.onStream(stream)
+    handler.onStream(this.#track(connection, stream))
     if (!stream.isReceiving) stream.destroy()
   }
 
@@ -330,14 +330,25 @@ export abstract class SocketTransport implements Transport {
     if (surplus === undefined) return
     const [oldest, peer] = surplus
     this.counters.dropped('too-many-connections', peer, `closed in favour of a new connection from ${remote}`)
-    oldest.destroy()
+    const evicted = this.#streams.get(oldest) ?? oldest
+    evicted.destroy()
+  }
+
+  #track({ raw }: Connection, stream: SocketStream): SocketStream {
+    if (raw.destroyed) return stream
+    this.#streams.set(raw, stream)
+    raw.once('close', () => this.#streams.delete(raw))
+    return stream
+  }
+
+  #closeStreams(): Promise<unknown> {
+    return Promise.all(Array.from(this.#streams.values(), (stream) => stream.close(FINISH_MS)))
   }
 
   /** Stops accepting connections. The returned `closed` promise resolves when all accepted connections have closed. */
   async #stopListening(): Promise<{ readonly closed: Promise<unknown> }> {
     // Wait one turn, so that connections already in the accept queue are accepted.
     await new Promise((resolve) => setImmediate(resolve))
-    for (const stream of this.#streams) stream.destroy()
     const listeners = this.#sockets.slice(0, this.#ips.length)
     this.#sockets = this.#sockets.slice(this.#ips.length)
     return { closed: Promise.all(listeners.map((listener) => listener.close())) }

@@ -24,6 +24,14 @@ import {
 } from '../transport.ts'
 import { connectTls, dialTlsError, type TlsIdentity } from './tls.ts'
 
+/** A connection. Without TLS, both sockets are the same. */
+export interface Connection {
+  /** The socket that is read and written. */
+  readonly socket: Socket
+  /** The TCP socket, which alone can be reset. */
+  readonly raw: Socket
+}
+
 /**
  * Connects a socket that is paused, may be half open, has no Nagle delay and is tracked in `connections`. With `tls`
  * the peer is verified, too. Rejects with a {@link TransportError}: `DIAL_REFUSED`, `DIAL_TIMEOUT`, `DIAL_FAILED`,
@@ -34,17 +42,15 @@ export function dialTcp(
   options: DialOptions & { readonly localAddress?: string | undefined },
   connections: Connections,
   tls?: TlsIdentity,
-): Promise<Socket> {
+): Promise<Connection> {
   const parts = parseAddress(to)
   if (parts === undefined || parts.port === 0) return Promise.reject(invalidAddress(to))
   const { timeoutMs, signal, localAddress } = options
   if (signal?.aborted) return Promise.reject(dialAborted(to, signal))
   return new Promise((resolve, reject) => {
-    const socket = untraced(() =>
-      tls === undefined
-        ? connect({ host: parts.ip, port: parts.port, localAddress, allowHalfOpen: true, noDelay: true })
-        : connectTls(parts, tls, localAddress),
-    )
+    const { ip: host, port } = parts
+    const raw = untraced(() => connect({ host, port, localAddress, allowHalfOpen: true, noDelay: true }))
+    const socket = tls === undefined ? raw : untraced(() => connectTls(raw, parts, tls))
     socket.pause()
     connections.track(socket)
     let error: TransportError | undefined
@@ -72,7 +78,7 @@ export function dialTcp(
     const done = () => {
       settle()
       socket.off('close', onClose)
-      resolve(socket)
+      resolve({ socket, raw })
     }
     socket.once('connect', () => {
       // On an ephemeral port without a listener, TCP can connect a socket to itself.
@@ -94,10 +100,14 @@ export type ExplainError = (error: Error, hasReceivedData: boolean) => Error
 /** Maximum number of bytes that Node.js reads from a socket in one call. */
 const FULL_READ_BYTES = 65_536
 
+/** Time that `destroy` allows for writes over TLS, which count as queued for a few turns after they were sent. */
+const TLS_WRITE_MS = 50
+
 /** A {@link TransportStream} backed by a socket, which must be paused initially. */
 export class SocketStream implements TransportStream {
   readonly remote: Address
   readonly #socket: Socket
+  readonly #raw: Socket
   readonly #counters: Counters
   #onKept: (() => void) | undefined
   // Invariant: `#handler` is set at most once. It receives data in order, at most one `onEnd`, and finally one
@@ -107,10 +117,12 @@ export class SocketStream implements TransportStream {
   /** Whether any data was received. `bytesRead` cannot be used, since it includes the TLS handshake on Deno. */
   #sawData = false
   #sawEnd = false
+  /** Whether this end has closed the stream. The socket may stay open a little longer, to send queued data. */
+  #isClosing = false
   #closed = false
 
   constructor(
-    socket: Socket,
+    { socket, raw }: Connection,
     remote: Address,
     counters: Counters,
     explain: ExplainError = (error) => error,
@@ -118,6 +130,7 @@ export class SocketStream implements TransportStream {
   ) {
     this.remote = remote
     this.#socket = socket
+    this.#raw = raw
     this.#counters = counters
     this.#onKept = onKept
     socket.on('error', (error) => {
@@ -144,7 +157,7 @@ export class SocketStream implements TransportStream {
     if (this.#closed) return queueMicrotask(() => handler.onClose(this.#outcome()))
     const socket = this.#socket
     socket.on('data', (chunk: Uint8Array) => {
-      if (socket.destroyed) return
+      if (socket.destroyed || this.#isClosing) return
       this.#sawData = true
       this.#counters.activity++
       handler.onData(chunk)
@@ -156,7 +169,7 @@ export class SocketStream implements TransportStream {
       }
     })
     socket.once('end', () => {
-      if (socket.destroyed) return
+      if (socket.destroyed || this.#isClosing) return
       this.#sawEnd = true
       this.#counters.activity++
       handler.onEnd()
@@ -178,7 +191,7 @@ export class SocketStream implements TransportStream {
         `The send queue for ${this.remote} is full: the peer is not reading.`,
         this.remote,
       )
-      socket.destroy()
+      this.#reset()
       return
     }
     socket.write(bytes)
@@ -195,12 +208,38 @@ export class SocketStream implements TransportStream {
   }
 
   destroy(): void {
-    this.#socket.destroy()
+    this.#closeWithin(this.usesTls ? TLS_WRITE_MS : 0)
+  }
+
+  /** Like `destroy`, but a stream that was ended gets `graceMs` to send its queued data. Resolves when it has closed. */
+  async close(graceMs: number): Promise<void> {
+    if (this.#socket.writableEnded) this.#closeWithin(graceMs)
+    else this.destroy()
+    if (!this.#closed) await new Promise((resolve) => this.#socket.once('close', resolve))
   }
 
   keepOpen(): void {
     if (!this.#closed) this.#onKept?.()
     this.#onKept = undefined
+  }
+
+  /** Closes the socket once its queue is empty, or resets it after `graceMs`. */
+  #closeWithin(graceMs: number): void {
+    const socket = this.#socket
+    if (socket.destroyed || this.#isClosing) return
+    this.#isClosing = true
+    // The operating system still sends what it has accepted. Go members log a reset, so none is sent needlessly.
+    const finish = (): void => void (socket.writableLength === 0 ? socket.destroy() : this.#reset())
+    if (socket.writableLength === 0 || graceMs === 0) return finish()
+    if (!socket.writableEnded) this.#error ??= closedEarly(this.remote)
+    socket.once('close', socketTimeout(graceMs, finish))
+    socket.once('finish', finish).end()
+  }
+
+  /** Closes the socket so that the peer gets an error. It would take an ordinary close for the end of the data. */
+  #reset(): void {
+    if (!this.#raw.destroyed) this.#raw.resetAndDestroy()
+    this.#socket.destroy()
   }
 
   #outcome(): Error | undefined {

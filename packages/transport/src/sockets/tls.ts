@@ -199,17 +199,12 @@ function showsMember(start: Buffer, code: string, identity: TlsIdentity): boolea
 /** Maximum number of characters of a certificate's names that are quoted in an error message. */
 const MAX_QUOTED_CHARS = 200
 
-/** Options that `tls.connect` passes to the TCP socket, although its type declarations omit them. */
-const socketOptions = { allowHalfOpen: true, noDelay: true }
-
-/** Opens a TLS connection. The socket emits `secureConnect` once the peer is verified. */
-export function connectTls({ ip, port }: AddressParts, identity: TlsIdentity, localAddress?: string): TLSSocket {
+/** Starts TLS on a socket that is being dialled. The result emits `secureConnect` once the peer is verified. */
+export function connectTls(raw: Socket, { ip, port }: AddressParts, identity: TlsIdentity): TLSSocket {
   const servername = identity.sni(ip)
   return nodeTls().connect({
+    socket: raw,
     host: ip,
-    port,
-    ...socketOptions,
-    ...(localAddress === undefined ? {} : { localAddress }),
     secureContext: identity.current().context,
     ...(servername === undefined ? {} : { servername }),
     rejectUnauthorized: identity.options.insecureSkipVerify !== true,

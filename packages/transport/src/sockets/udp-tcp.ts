@@ -105,7 +105,7 @@ class UdpTcpTransport extends SocketTransport {
 
   protected accepted(socket: Socket, remote: Address): void {
     this.connections.track(socket)
-    this.emitStream(socket, remote)
+    this.emitStream({ socket, raw: socket }, remote)
   }
 
   #packet(packet: Uint8Array, { address, port }: RemoteInfo): void {
