@@ -55,7 +55,11 @@ interface Contact {
   /** Whether the process was suspect, or this one paused, when their connection closed. */
   wasInterrupted: boolean
   hasEnded: boolean
+  /** When another member first answered a probe after the process was seen to end: this member was not cut off then. */
+  confirmedAtMs: number
 }
+
+const inContact = { backlogAtMs: -Infinity, wasInterrupted: false, hasEnded: false, confirmedAtMs: Infinity } as const
 
 export class Continuity {
   readonly #host: ContinuityHost
@@ -75,6 +79,7 @@ export class Continuity {
       if (kind === 'backlog') this.#contact(from, runOf(notice)).backlogAtMs = system.now()
     })
     memberlist.on('member', (event) => this.#memberChanged(event))
+    memberlist.use({ onPing: () => this.#probeAnswered() })
   }
 
   /** Called when a connection opens, which shows that the process has not ended. */
@@ -83,7 +88,7 @@ export class Continuity {
     const run = messaging.process(member)?.run
     if (run === undefined || !isLiveMember(memberlist, member)) return
     this.#dead.delete(member)
-    Object.assign(this.#contact(member, run), { backlogAtMs: -Infinity, wasInterrupted: false, hasEnded: false })
+    Object.assign(this.#contact(member, run), inContact)
     witness.retract(member, run)
   }
 
@@ -107,13 +112,15 @@ export class Continuity {
 
   /**
    * Called when this member rejoins. Raises a gap for each member that stays dead, since it may have kept sending
-   * meanwhile.
+   * meanwhile, unless this member saw it end and then reached another one. If those two were on one side of a
+   * partition, the witnesses on the other side report the real end.
    */
   returned(): void {
     const nowMs = this.#host.system.now()
     for (const [member, process] of this.#dead)
       void this.#ifStillDead(member, process, REUNION_MS, () => {
         this.#dead.delete(member)
+        if (this.#contact(member, process.run).confirmedAtMs < nowMs - REFUTATION_MS) return
         this.senderGone(member, process.run, nowMs - REUNION_MS)
       })
   }
@@ -161,6 +168,14 @@ export class Continuity {
     await pause(system, REFUTATION_MS, signal, false)
     const answers = isLiveMember(memberlist, member) && (await tell(member, {}, signal))
     if (!answers || messaging.process(member)?.run !== run) this.senderGone(member, run, atMs)
+  }
+
+  #probeAnswered(): void {
+    const nowMs = this.#host.system.now()
+    for (const [member, { run, closedAtMs }] of this.#dead) {
+      const contact = this.#contact(member, run)
+      if (contact.hasEnded || closedAtMs !== undefined) contact.confirmedAtMs = Math.min(contact.confirmedAtMs, nowMs)
+    }
   }
 
   #memberChanged({ type, member: { name, isSelf } }: MemberEvent): void {
@@ -231,7 +246,6 @@ export class Continuity {
 
   #contact(member: string, run: string): Contact {
     const key = `${run} ${member}`
-    const fresh = { coveredUntilMs: -Infinity, backlogAtMs: -Infinity, wasInterrupted: false, hasEnded: false }
-    return this.#contacts.get(key) ?? remember(this.#contacts, key, fresh)
+    return this.#contacts.get(key) ?? remember(this.#contacts, key, { ...inContact, coveredUntilMs: -Infinity })
   }
 }

@@ -349,6 +349,21 @@ describe('a receiver that keeps a neighbor', () => {
     return { cluster, sidecars, far, near, heard }
   }
 
+  it('gets a gap if a sender ends on the other side of a partition that reset their connection', async () => {
+    const { cluster, sidecars, far, near, heard } = await sides(4, 2)
+    for (const member of near) cluster.isolate(member, far)
+    sidecars[2]!.stop('refused', true)
+    sidecars[2]!.start()
+    await cluster.wait(40_000)
+    await cluster.publish(far[0]!, 'news', 'lost')
+    far[0]!.process.crash()
+    await cluster.wait(20_000)
+    expect(heard).toEqual(['before'])
+    cluster.network.heal()
+    await cluster.wait(60_000)
+    expect(heard).toEqual(['before', 'gap of m0'])
+  })
+
   it('gets no gap if a minority crashes at once', async () => {
     const { cluster, far, heard } = await sides(5, 2)
     for (const { process } of far) process.crash()

@@ -284,6 +284,25 @@ describe.each(upTo(SEEDS))('seed %i', (seed) => {
       expect(gapsOf(a, c, d)).toEqual([])
     })
 
+    it.each([
+      { fault: 'paused', afterMs: 5000 },
+      { fault: 'paused', afterMs: 60_000 },
+      { fault: 'cut off', afterMs: 60_000 },
+    ])('for a member that saw a sender crash, and is $fault $afterMs ms later', async ({ fault, afterMs }) => {
+      const { cluster, a, b, c, d } = await quartet(seed)
+      await send(cluster, b, 'message')
+      await stop(cluster, b, 'crashes')
+      while (a.node.member('b')?.status === 'alive' || a.node.member('b')?.status === 'suspect') await cluster.wait(100)
+      await cluster.wait(afterMs)
+      if (fault === 'paused') a.process.pause(30_000)
+      else cluster.isolate(a, [c, d])
+      await cluster.wait(29_000)
+      expect(c.node.member('a')?.status).not.toBe('alive')
+      cluster.network.heal()
+      await cluster.wait(40_000)
+      expect(gapsOf(a, c, d)).toEqual([])
+    })
+
     it.each(['the same', 'new'])('in a rolling deploy with %s names', async (names) => {
       const { cluster, a, b, c, d } = await quartet(seed)
       const members = [a, b, c, d]
