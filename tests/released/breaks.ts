@@ -19,4 +19,7 @@ export interface Break {
   readonly edits?: readonly Edit[]
 }
 
-export const BREAKS: readonly Break[] = [{ changeset: 'deadline-is-stated' }]
+export const BREAKS: readonly Break[] = [
+  { changeset: 'deadline-is-stated' },
+  { changeset: 'missing-key' },
+]

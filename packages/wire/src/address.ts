@@ -1,6 +1,7 @@
 /** IP addresses as bytes and as strings, and lists of networks in CIDR notation. */
 
 import { isIPv4 } from 'node:net'
+import { assertBytes } from './byte-arguments.ts'
 
 /** Returns whether `ip` is an IPv4-mapped IPv6 address, such as `::ffff:10.0.0.1`. */
 const isMapped = (ip: Uint8Array): boolean =>
@@ -15,6 +16,7 @@ export const mappedIp = (ip: Uint8Array): Uint8Array =>
 
 /** Formats an address as `10.0.0.1:7946` or `[2001:db8::1]:7946`. An `ip` of any other length is shown in hex. */
 export function formatAddress(ip: Uint8Array, port: number): string {
+  assertBytes(ip, 'ip')
   const canonical = canonicalIp(ip)
   if (canonical.length === 4) return `${canonical[0]}.${canonical[1]}.${canonical[2]}.${canonical[3]}:${port}`
   if (canonical.length === 16) return `${formatIpv6(canonical)}:${port}`

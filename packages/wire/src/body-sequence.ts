@@ -3,7 +3,9 @@
  * from a random start. Creating a cipher costs as much as encrypting a short message, and a predictable nonce lets both
  * sides create it while idle.
  */
+
 import { type CipherGCM, createCipheriv, type DecipherGCM } from 'node:crypto'
+import { assertBytes } from './byte-arguments.ts'
 import {
   algorithmFor,
   CIPHERTEXT_OFFSET,
@@ -29,6 +31,7 @@ export class BodySealer {
   /** Optionally prepares the cipher for the next {@link seal} ahead of time. */
   prepare(key: Uint8Array): void {
     if (this.#prepared && this.#preparedKey === key) return
+    assertBytes(key, 'key')
     this.#prepared = createCipheriv(algorithmFor(key), key, this.#nonce)
     this.#preparedKey = key
   }
@@ -38,6 +41,7 @@ export class BodySealer {
    * caller must overwrite.
    */
   seal(plaintext: Uint8Array, key: Uint8Array, aad: Uint8Array, headerBytes: number): Uint8Array {
+    assertBytes(plaintext, 'plaintext')
     const target = Buffer.allocUnsafe(headerBytes + plaintext.length + ENCRYPTION_OVERHEAD_BYTES[VERSION])
     target[headerBytes] = VERSION
     target.set(this.#nonce, headerBytes + NONCE_OFFSET)
@@ -77,6 +81,7 @@ export class BodyOpener {
 
   /** Decrypts a body, like {@link openBody}. */
   open(body: Uint8Array, keys: readonly Uint8Array[], aad: Uint8Array): Uint8Array | undefined {
+    assertBytes(body, 'body')
     const decipher = this.#prepared
     this.#prepared = undefined
     this.#isCounting = body[0] === VERSION && body.length >= ENCRYPTION_OVERHEAD_BYTES[VERSION] && this.#follow(body)

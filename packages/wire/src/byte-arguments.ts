@@ -18,12 +18,15 @@ export const isArrayLike = (value: unknown): value is ArrayLike<unknown> =>
 
 /** Throws a `TypeError` with the code `INVALID_ARGUMENT` if a value is given and is not an array of bytes. */
 export function assertBytes(value: unknown, name: string): void {
-  if (value === undefined || value === null || isArrayLike(value)) return
-  const message = `${name} must be a Uint8Array, not ${kindOf(value)}. Convert text or an ArrayBuffer with Buffer.from().`
-  throw invalidArgument(message)
+  if (value !== undefined && value !== null && !isArrayLike(value)) throw notBytes(value, name)
 }
 
-/** Applies {@link assertBytes} to the byte fields of a message. */
+const notBytes = (value: unknown, name: string): Error =>
+  invalidArgument(
+    `${name} must be a Uint8Array, not ${kindOf(value)}. Convert text or an ArrayBuffer with Buffer.from().`,
+  )
+
+/** Applies {@link assertBytes} to the common byte fields of a message, so that the error names the field. */
 export function assertByteFields(message: object): void {
   const { payload, meta, address, userState } = message as Readonly<Record<string, unknown>>
   assertBytes(payload, 'payload')

@@ -18,7 +18,10 @@ import { freshNonce, NONCE_BYTES } from './system.ts'
  * `verifyIncoming` off, then enable `verifyOutgoing` on every member, then `verifyIncoming`.
  */
 export interface Encryption {
-  /** The keys. Changes take effect with the next message. Nothing is encrypted while the keyring is empty. */
+  /**
+   * The keys. Changes take effect with the next message. Nothing is encrypted while the keyring is empty, but see
+   * {@link Keyring} for one that was made from an unset variable.
+   */
   readonly keyring: Keyring
   /** Encryption version of outgoing messages. Default 1; members with protocol version 1 send 0. */
   readonly version?: EncryptionVersion | undefined
@@ -39,21 +42,36 @@ export interface Sealing {
 
 /** Returns the encryption parameters for the next message, or `undefined` if it is sent as plaintext. */
 export function sealing(encryption: Encryption | undefined): Sealing | undefined {
-  const key = encryption?.keyring.primary
-  if (!encryption || !key || encryption.verifyOutgoing === false) return undefined
-  const { version = 1, nonce = freshNonce } = encryption
-  return { key, version, nonce: nonce() }
+  if (!encryption) return undefined
+  const { keyring, version = 1, verifyOutgoing } = encryption
+  if (!keyring) throw invalidCall('encryption', 'has no keyring: pass { encryption: { keyring } }')
+  if (verifyOutgoing === false) return undefined
+  const key = keyring.primary
+  if (!key && keyring.isKeyMissing) throw new KeyringError('KEY_MISSING', KEY_MISSING)
+  if (!key) return undefined
+  const nonce = (encryption.nonce ?? freshNonce)()
+  assertBytes(nonce, 'nonce')
+  return { key, version, nonce }
 }
 
-/** Throws for a keyring in the place of `encryption`, since the message would be sent as plaintext. */
+export const KEY_MISSING =
+  'the keyring was made from an unset or empty variable: set it to a key, or omit the encryption option for plain text'
+
+/** Throws for keys in the place of `encryption` or of the options, since plaintext would be sent or accepted. */
 export function assertNoMisplacedKeyring(call: string, options: object): void {
   if ((options as Partial<Encryption>).keyring !== undefined)
     throw invalidCall(call, 'has no option keyring: pass { encryption: { keyring } }')
+  // A keyring, a list of keys and a key as bytes all have a `keys` method.
+  const { key, keys, encryptionKeys } = options as Readonly<Record<string, unknown>>
+  if (typeof options === 'string' || (key ?? keys ?? encryptionKeys) !== undefined)
+    throw invalidCall(call, 'takes keys only in a Keyring: pass { encryption: { keyring } }')
 }
 
 /** Returns whether unencrypted messages are rejected. */
 export const requiresEncryption = (encryption: Encryption | undefined): boolean =>
-  encryption !== undefined && encryption.keyring.size > 0 && encryption.verifyIncoming !== false
+  encryption !== undefined &&
+  (encryption.keyring.size > 0 || encryption.keyring.isKeyMissing) &&
+  encryption.verifyIncoming !== false
 
 /** Returns the maximum number of bytes that encryption adds to a packet. */
 export function encryptionOverheadBytes(encryption: Encryption | undefined): number {
@@ -65,6 +83,8 @@ export function encryptionOverheadBytes(encryption: Encryption | undefined): num
 export type KeyringErrorCode =
   /** A key is not 16, 24 or 32 bytes, or its text is not base64. Fix: generate one with `openssl rand -base64 32`. */
   | 'KEY_LENGTH'
+  /** The keyring was made from an unset or empty variable. Fix: set it, or omit `encryption` for plain text. */
+  | 'KEY_MISSING'
   /** The key is not in the keyring. Fix: `add` it first. */
   | 'UNKNOWN_KEY'
   /** The primary key cannot be removed, or replaced with nothing. Fix: `use` another one first. */
@@ -88,8 +108,9 @@ export class KeyringError extends Error {
 }
 
 /**
- * A cluster's encryption keys. The primary key encrypts, and every key can decrypt. An empty keyring disables
- * encryption.
+ * A cluster's encryption keys. The primary key encrypts, and every key can decrypt. An empty keyring, as from
+ * `new Keyring()`, disables encryption. One that was made from an unset or empty variable seals and opens nothing until
+ * it has a key, unless it belongs to a `Memberlist`, which decides by its address whether it needs one.
  *
  * To rotate a key in a running cluster, `add` the new key on every member, then `use` it on every member, then `remove`
  * the old one.
@@ -119,15 +140,31 @@ export class Keyring {
   // that throws changes nothing.
   /** Frozen, because `keys()` returns it, and emptying it would turn encryption off. */
   #keys: readonly Uint8Array[] = Object.freeze([])
+  /** Whether the caller passed a variable that should have held a key. */
+  #expectsKey: boolean
+  #isKeyOptional = false
 
   /**
    * The first key is the primary key. Text may list several keys, separated by commas, and an unset or empty variable
    * counts as no key. Throws {@link KeyringError} `KEY_LENGTH` or `TOO_MANY_KEYS`.
    */
-  constructor(keys: EncryptionKeys = []) {
+  constructor(keys?: EncryptionKeys)
+  constructor(...given: [keys?: EncryptionKeys | undefined]) {
+    const [keys = []] = given
     if (ArrayBuffer.isView(keys))
       throw new KeyringError('KEY_LENGTH', `a keyring takes a list of keys or base64 text, not ${kindOf(keys)}`)
     for (const key of listKeys(keys)) this.add(key)
+    this.#expectsKey = given.length > 0 && (typeof keys === 'string' || given[0] === undefined || keys.length > 0)
+  }
+
+  /** @internal Whether the keyring is empty only because a variable was. */
+  get isKeyMissing(): boolean {
+    return this.#keys.length === 0 && this.#expectsKey && !this.#isKeyOptional
+  }
+
+  /** @internal Lets the keyring mean "no encryption" while it is empty. The caller guards against a missing key. */
+  makeKeyOptional(): void {
+    this.#isKeyOptional = true
   }
 
   get size(): number {
@@ -191,13 +228,14 @@ export class Keyring {
    * `PRIMARY_KEY` if that would remove the last key, and thereby turn encryption off.
    */
   replace(keys: EncryptionKeys): void {
-    const next = new Keyring(keys ?? []).#keys
-    if (next.length === 0 && this.size > 0)
+    const next = new Keyring(keys ?? undefined)
+    if (next.size === 0 && this.size > 0)
       throw new KeyringError(
         'PRIMARY_KEY',
         'keyring.replace() got no keys, which would turn encryption off: call replace([key]) with at least one',
       )
-    this.#keys = next
+    this.#keys = next.#keys
+    this.#expectsKey = next.#expectsKey
   }
 
   #has(key: Uint8Array): boolean {

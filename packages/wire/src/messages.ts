@@ -5,8 +5,10 @@
  * invalid UTF-8, so that a name can be forwarded unchanged. Byte fields are `null` where Go sends nil, which differs
  * from an empty field. Decoded byte fields are views of the packet, and must be copied if they are retained.
  */
+
 import { ByteReader, ByteWriter } from '@hearsay/encoding'
 import { bytesSize, textFieldSize, textSize, uintSize } from '@hearsay/encoding/internal'
+import { assertBytes } from './byte-arguments.ts'
 import { type BodyCodec, type Bytes, bodyCodec, VERSIONS_BYTES, type Versions } from './schema.ts'
 
 /** Message type numbers. The type is the first byte of a message. */
@@ -492,6 +494,7 @@ const MESSAGE_RESERVE_BYTES = 1024
 
 /** Encodes a message, starting with its type byte. Returns a read-only view of a shared block. */
 export function encodeMessage(message: PacketMessage): Uint8Array {
+  if (message.type === 'user') assertBytes(message.payload, 'payload')
   const writer = blockWith(message.type === 'user' ? 1 + message.payload.length : MESSAGE_RESERVE_BYTES)
   const start = writer.size
   if (message.type === 'user') {

@@ -5,7 +5,7 @@
 
 import { crc32 } from 'node:zlib'
 import { ByteReader, DecodeError } from '@hearsay/encoding'
-import { assertByteFields, assertBytes } from './byte-arguments.ts'
+import { assertByteFields, assertBytes, invalidCall } from './byte-arguments.ts'
 import { type Compression, compressMessage, expandMessage, looksRandom, worstExpansion } from './compression.ts'
 import type { Drop, DropReason } from './drop.ts'
 import {
@@ -13,6 +13,7 @@ import {
   bodySize,
   ENCRYPTION_OVERHEAD_BYTES,
   type Encryption,
+  KEY_MISSING,
   openBody,
   requiresEncryption,
   sealInto,
@@ -47,14 +48,14 @@ export interface Seal {
   readonly encryption?: Encryption | undefined
 }
 
-/** Encrypts an encoded packet and prepends the label header, as configured. */
+/** Encrypts an encoded packet and prepends the label header, as configured. Throws `KEY_MISSING`. */
 export function sealPacket(payload: Uint8Array, options: Seal = {}): Uint8Array {
+  assertBytes(payload, 'payload')
   const { label = '', encryption } = options
   if (encryption === undefined) assertNoMisplacedKeyring('sealPacket()', options)
   const header = labelHeader(label)
   const seal = sealing(encryption)
   if (header.length === 0 && !seal) return payload
-  if (!seal) assertBytes(payload, 'payload')
   const packet = new Uint8Array(header.length + (seal ? bodySize(payload.length, seal.version) : payload.length))
   packet.set(header)
   if (seal) sealInto(packet, payload, labelBytes(label), seal)
@@ -70,11 +71,11 @@ export interface OpenOptions extends Seal {
   readonly labelMode?: LabelMode | undefined
 }
 
-/** Checks the label of a datagram and decrypts it. Never throws. */
-export function openPacket(
-  datagram: Uint8Array,
-  { label = '', labelMode = 'strict', encryption }: OpenOptions = {},
-): Opened {
+/** Checks the label of a datagram and decrypts it. Never throws because of the datagram's contents. */
+export function openPacket(datagram: Uint8Array, options: OpenOptions = {}): Opened {
+  assertBytes(datagram, 'datagram')
+  const { label = '', labelMode = 'strict', encryption } = options
+  if (encryption === undefined) assertNoMisplacedKeyring('openPacket()', options)
   if (datagram.length === 0) return rejected('empty', 0, 'an empty datagram')
   // Sockets deliver Buffers, whose `slice()` does not copy, so a sliced field would retain the whole packet.
   const bytes = plainBytes(datagram)
@@ -86,9 +87,11 @@ export function openPacket(
   const { sizeBytes } = read
   const body = bytes.subarray(sizeBytes)
   const keys = encryption?.keyring.keys() ?? []
+  if (keys.length === 0 && looksEncrypted(body))
+    return rejected('encrypted', sizeBytes, 'the packet appears to be encrypted, but no key is installed')
   if (keys.length === 0)
-    return looksEncrypted(body)
-      ? rejected('encrypted', sizeBytes, 'the packet appears to be encrypted, but no key is installed')
+    return requiresEncryption(encryption)
+      ? rejected('not-encrypted', sizeBytes, KEY_MISSING)
       : { ok: true, payload: body }
   let payload = openBody(body, keys, labelBytes(label))
   // The label is associated data. During a label change, peers may encrypt under either the old or the new label.
@@ -146,6 +149,8 @@ export function encodePacket(
   parts: readonly Part[],
   { compression = 'none', checksum = false }: PacketOptions = {},
 ): Uint8Array {
+  if (parts.length > 0 && parts[0]?.bytes === undefined)
+    throw invalidCall('encodePacket()', 'takes a list of parts: pass [Part.of(message)]')
   const plain = parts.length === 1 ? parts[0]!.bytes : encodeCompound(parts)
   const isFutile = compression === 'lzw' && looksRandom(plain)
   const compact = compression === 'none' || isFutile ? plain : compressMessage(plain, compression)
@@ -168,8 +173,9 @@ export interface DecodedPacket {
   readonly expandedBytes?: number
 }
 
-/** Decodes the plaintext of a packet. Never throws. */
+/** Decodes the plaintext of a packet. Never throws because of its contents. */
 export function decodePacket(payload: Uint8Array, limits?: PacketLimits): DecodedPacket {
+  assertBytes(payload, 'payload')
   const decoder = new PacketDecoder(limits)
   decoder.packet(plainBytes(payload))
   return decoder

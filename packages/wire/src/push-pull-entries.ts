@@ -6,6 +6,7 @@
 
 import { ByteReader } from '@hearsay/encoding'
 import { decodeName, putBytes, putInt, putText, putUint, textFieldRoom } from '@hearsay/encoding/internal'
+import { assertBytes } from './byte-arguments.ts'
 import { MAX_NODE_STATE_BYTES } from './limits.ts'
 import { type KnownNames, type NodeState, type NodeStates, nodeState } from './messages.ts'
 import { type Bytes, decodeVersions, encodedKey, putVersions, VERSIONS_BYTES, type Versions } from './schema.ts'
@@ -67,6 +68,8 @@ export const maxEntrySize = ({ name, address, meta }: NodeState): number =>
  * {@link maxEntrySize}.
  */
 export function putEntry({ bytes, view }: Words, start: number, node: NodeState): number {
+  assertBytes(node.address, 'address')
+  assertBytes(node.meta, 'meta')
   let at = putBytes(bytes, putMark(view, start, ADDRESS), node.address)
   at = putUint(bytes, putMark(view, putMark(view, at, INCARN), ATION), node.incarnation)
   at = putBytes(bytes, putMark(view, at, META), node.meta)

@@ -2,6 +2,7 @@
  * Schema-based codecs for message bodies. A schema lists a message's fields with their Go types, sorted by name as Go
  * writes them. Size calculation, encoding and decoding are derived from the schema.
  */
+
 import { type ByteReader, type ByteWriter, DecodeError } from '@hearsay/encoding'
 import {
   bytesSize,
@@ -26,6 +27,7 @@ import {
   textFieldSize,
   uintSize,
 } from '@hearsay/encoding/internal'
+import { assertBytes } from './byte-arguments.ts'
 import { MAX_HELLO_BYTES } from './limits.ts'
 
 /** Raw bytes, or `null` for Go's nil. */
@@ -338,6 +340,7 @@ function putValue(target: Uint8Array, at: number, type: FieldType, value: unknow
       return putText(target, at, value as string)
     case 'bytes':
     case 'hello':
+      assertBytes(value, 'a byte field of a message')
       return putBytes(target, at, value as Bytes)
     case 'int':
       return putInt(target, at, value as number)

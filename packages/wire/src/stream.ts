@@ -5,7 +5,7 @@
  */
 
 import { ByteReader, ByteWriter, DecodeError, decodeText } from '@hearsay/encoding'
-import { assertByteFields } from './byte-arguments.ts'
+import { assertByteFields, assertBytes } from './byte-arguments.ts'
 import {
   type Compression,
   compressInSteps,
@@ -22,6 +22,7 @@ import {
   type Encryption,
   FRAME_HEADER_BYTES,
   frameBodyBytes,
+  KEY_MISSING,
   openFrame,
   requiresEncryption,
   sealFrame,
@@ -389,6 +390,7 @@ export class StreamReader {
   #result: StreamResult = needMore
 
   constructor(options: StreamReaderOptions) {
+    if (options.encryption === undefined) assertNoMisplacedKeyring('new StreamReader()', options)
     this.#options = options
     this.label = options.label ?? ''
     this.#labelRead = options.role === 'initiator'
@@ -396,6 +398,7 @@ export class StreamReader {
 
   /** Appends a copy of the next chunk. */
   push(chunk: Uint8Array): void {
+    assertBytes(chunk, 'chunk')
     if (this.#result.kind === 'message' || this.#ended) return
     if (this.#result.kind === 'failed' && this.isMemberlist !== undefined) return
     const needed = this.#length + chunk.length
@@ -474,7 +477,9 @@ export class StreamReader {
       return failure(
         'not-encrypted',
         this.#offset,
-        'the message is not encrypted but encryption is required, or the peer uses a different transport',
+        encryption?.keyring.isKeyMissing
+          ? KEY_MISSING
+          : 'the message is not encrypted but encryption is required, or the peer uses a different transport',
         true,
       )
     if (type === MessageType.compress) return this.#readCompressed()

@@ -3,7 +3,18 @@ import { inspect } from 'node:util'
 import { runInNewContext } from 'node:vm'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { keyFingerprint, sealBody } from '../src/encryption.ts'
-import { encodeStreamMessage, Keyring, Part, sealPacket } from '../src/index.ts'
+import {
+  BodySealer,
+  type Encryption,
+  encodePacket,
+  encodeStreamMessage,
+  formatAddress,
+  Keyring,
+  openPacket,
+  Part,
+  StreamReader,
+  sealPacket,
+} from '../src/index.ts'
 
 const key = Uint8Array.from({ length: 32 }, (_, index) => 8 * index)
 const passphrase = 'correcthorsebatterystaplecorrect'
@@ -114,4 +125,76 @@ it('a keyring cannot be emptied through the list of its keys', () => {
   const keyring = new Keyring([key])
   expect(() => Object(keyring.keys()).pop()).toThrow(TypeError)
   expect(keyring.size).toBe(1)
+})
+
+describe('text where bytes are needed', () => {
+  const text = untyped('twelve chars')
+  const encryption = { keyring: new Keyring([key]) }
+  const entry = { name: 'a', address: key.slice(0, 4), port: 1, meta: null, incarnation: 1, state: 0, versions: null }
+  const ping = { type: 'ping', seqNo: 1, node: 'a', sourceAddress: null, sourcePort: 1, sourceNode: 'b' } as const
+  const state = (fields: object) =>
+    encodeStreamMessage({ type: 'push-pull', join: false, nodes: [{ ...entry, ...fields }], userState: key })
+
+  it.each<[string, () => unknown]>([
+    ['a user message', () => encodePacket([new Part({ type: 'user', payload: text })])],
+    ['an ack', () => new Part({ type: 'ack', seqNo: 1, payload: text }).bytes],
+    ['the source of a ping', () => Part.of({ ...ping, sourceAddress: text }).bytes],
+    ['the source of a stream ping', () => encodeStreamMessage({ ...ping, sourceAddress: text })],
+    ['a target', () => Part.of({ type: 'indirect-ping', seqNo: 1, node: 'a', port: 1, target: text }).bytes],
+    ['the address of an entry', () => state({ address: text })],
+    ['the metadata of an entry', () => state({ meta: text })],
+    ['a list of parts', () => encodePacket([text])],
+    ['a plain packet', () => sealPacket(text)],
+    ['an encrypted packet', () => sealPacket(text, { encryption })],
+    ['a nonce', () => sealPacket(key, { encryption: { ...encryption, nonce: () => text } })],
+    ['a body', () => new BodySealer().seal(text, key, key, 0)],
+    ['the key of a body', () => new BodySealer().seal(key, untyped(passphrase), key, 0)],
+    ['a chunk', () => new StreamReader({ role: 'acceptor' }).push(text)],
+    ['an IP address', () => formatAddress(untyped('1234'), 1)],
+  ])('is refused in %s', (_, call) => {
+    expect(call).toThrow(expect.objectContaining({ code: 'INVALID_ARGUMENT' }))
+  })
+})
+
+describe('a missing key', () => {
+  const message = { type: 'user', payload: key } as const
+  const packet = encodePacket([new Part(message)])
+  const read = (encryption: Encryption) => {
+    const reader = new StreamReader({ role: 'acceptor', encryption })
+    reader.push(encodeStreamMessage(message))
+    return reader.next().kind
+  }
+
+  it.each([[undefined], [''], [' , '], [[undefined]], [['']]])('given as %j seals and opens nothing', (keys) => {
+    const encryption = { keyring: new Keyring(keys) }
+    const missing = expect.objectContaining({ code: 'KEY_MISSING' })
+    expect(() => sealPacket(packet, { encryption })).toThrow(missing)
+    expect(() => encodeStreamMessage(message, { encryption })).toThrow(missing)
+    expect(openPacket(packet, { encryption })).toMatchObject({ ok: false, drop: { reason: 'not-encrypted' } })
+    expect(read(encryption)).toBe('failed')
+
+    const replaced = new Keyring()
+    replaced.replace(untyped(keys))
+    expect(() => sealPacket(packet, { encryption: { keyring: replaced } })).toThrow(missing)
+
+    encryption.keyring.add(key)
+    expect(openPacket(sealPacket(packet, { encryption }), { encryption })).toEqual({ ok: true, payload: packet })
+  })
+
+  it.each<Encryption>([
+    { keyring: new Keyring() },
+    { keyring: new Keyring([]) },
+    { keyring: new Keyring(undefined), verifyIncoming: false, verifyOutgoing: false },
+  ])('is not assumed where plain text is chosen (%#)', (encryption) => {
+    expect(sealPacket(packet, { encryption })).toEqual(packet)
+    expect([openPacket(packet, { encryption }).ok, read(encryption)]).toEqual([true, 'message'])
+  })
+
+  it.each<unknown>([new Keyring([key]), key, base64, { key }, { keys: [key] }, { encryptionKeys: base64 }])(
+    'is reported if it was passed in the wrong place (%#)',
+    (options) => {
+      for (const call of [sealPacket, openPacket])
+        expect(() => call(packet, untyped(options))).toThrow('pass { encryption: { keyring } }')
+    },
+  )
 })

@@ -103,11 +103,12 @@ interface StateRequest {
 /** Requests the state over each transport that the member may be using. */
 async function fetchFromAddress(address: string, options: FetchOptions, signal: AbortSignal): Promise<Answer> {
   const { label = '', transport, tls, userState = new Uint8Array(0) } = options
+  const { keyring, verifyOutgoing } = options.encryption
   // Unencrypted responses are accepted too, because the cluster may be migrating to encryption.
   const stateRequest = {
     address,
     label,
-    encryption: { ...options.encryption, verifyIncoming: false },
+    encryption: { ...options.encryption, verifyIncoming: false, verifyOutgoing: keyring.size > 0 && verifyOutgoing },
     userState,
     signal,
   }

@@ -290,6 +290,8 @@ export function checkOptions(init: MemberlistInit) {
   throwIfAny(problems, (_message, all) => new MemberlistConfigError(all))
   const { name, transport, logger, routing, incarnationStore, initialIncarnation } = options
   const { tuning = lan, encryption = { keyring: new Keyring() }, protocolVersion = 2 } = options
+  // A member may run without a key on loopback, and its start rejects where it needs one.
+  encryption.keyring.makeKeyOptional()
   const { delegateProtocol = { min: 0, max: 0, current: 0 } } = options
   const policy: Policy = { ...improved, ...given(options.policy ?? {}) }
   return {

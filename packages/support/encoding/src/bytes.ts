@@ -2,6 +2,7 @@
  * Byte utilities: a bounds-checked reader, a growable writer, varints for protobuf and snappy, and helpers for
  * comparison, concatenation, copying and hex.
  */
+import { assertArray } from './arguments.ts'
 import { DecodeError, type DecodeReason, EncodingError } from './errors.ts'
 import { decodeText } from './text.ts'
 
@@ -17,6 +18,7 @@ export class ByteReader {
   end: number
 
   constructor(bytes: Uint8Array, offset = 0, end = bytes.length) {
+    assertArray(bytes)
     this.bytes = bytes
     this.offset = offset
     this.end = end
@@ -173,6 +175,7 @@ export class ByteWriter {
   }
 
   bytes(bytes: Uint8Array): void {
+    assertArray(bytes)
     // Reserve before reading `#bytes`, since `reserve` may replace the array.
     const at = this.reserve(bytes.length)
     if (bytes.length > SHORT_BYTES) this.#bytes.set(bytes, at)
@@ -438,6 +441,7 @@ export class BytePages {
   }
 
   copy(bytes: Uint8Array): Uint8Array {
+    assertArray(bytes)
     const { length } = bytes
     // Large copies get their own buffer, as do very small ones, which would otherwise retain a whole page.
     if (length > this.#pageBytes / 4 || length < this.#pageBytes / 32) return new Uint8Array(bytes)
@@ -454,6 +458,7 @@ export class BytePages {
 
 /** Encodes bytes as lowercase hex digits. */
 export function toHex(bytes: Uint8Array): string {
+  assertArray(bytes)
   return bytes.toHex()
 }
 

@@ -50,6 +50,8 @@ export class DecodeError extends Error {
 
 /** Stable codes of {@link EncodingError}. */
 export type EncodingErrorCode =
+  /** Text was given for bytes, or the reverse. Fix: convert with `encodeText` or `decodeText`. */
+  | 'INVALID_ARGUMENT'
   /** A string does not consist of pairs of hexadecimal digits. Fix: correct the string. */
   | 'INVALID_HEX'
   /** A number is out of range for the format. Fix: correct the number. */

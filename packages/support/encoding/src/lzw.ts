@@ -10,6 +10,7 @@
  * into variables, which makes the loops twice as slow: the engine can no longer assume that the values are small
  * integers, or that the tables never change.
  */
+import { assertArray } from './arguments.ts'
 import { concatBytes } from './bytes.ts'
 import { DecodeError } from './errors.ts'
 
@@ -205,6 +206,7 @@ export function compressLzwWithin(
   maxBytes: number,
   sampleBytes: number = Number.POSITIVE_INFINITY,
 ): Uint8Array | undefined {
+  assertArray(input)
   const encoding = startEncoding()
   let isSampleChecked = false
   for (;;) {
@@ -314,6 +316,7 @@ const MAX_GROWTH = 16
  * 'malformed' for an undefined code.
  */
 export function uncompressLzw(input: Uint8Array, maxOutputBytes: number): Uint8Array {
+  assertArray(input)
   return decode(input, maxOutputBytes, startDecoding(input, maxOutputBytes), input.length, maxOutputBytes)!
 }
 

@@ -2,6 +2,7 @@
  * Schemaless reading and writing of protobuf fields. Message codecs are written by hand on top of this module, so that
  * they can preserve unknown fields verbatim and read long packed fields into typed arrays.
  */
+import { assertArray, assertText } from './arguments.ts'
 import {
   ByteReader,
   ByteWriter,
@@ -240,6 +241,7 @@ export class FieldWriter {
 
   /** Writes a `string`; see `encodeText`. */
   text(field: number, value: string): void {
+    assertText(value)
     this.#tag(field, WireType.bytes)
     const size = textSize(value)
     writeUvarint(this.#out, size)
@@ -247,6 +249,7 @@ export class FieldWriter {
   }
 
   bytes(field: number, value: Uint8Array): void {
+    assertArray(value)
     this.#tag(field, WireType.bytes)
     writeUvarint(this.#out, value.length)
     this.#out.bytes(value)
@@ -254,6 +257,7 @@ export class FieldWriter {
 
   /** Writes a packed `repeated uint32`. As in Go, an empty list writes no field. */
   packedUint32(field: number, values: Uint32Array | readonly number[]): void {
+    assertArray(values)
     if (values.length === 0) return
     this.#tag(field, WireType.bytes)
     const size = packedUint32Size(values)

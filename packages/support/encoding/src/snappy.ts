@@ -4,6 +4,7 @@
  * The encoder follows the reference algorithm: 64 KiB blocks, a hash table of four-byte sequences, and faster skipping
  * where nothing matches. Its output is identical to that of the C++ and Go implementations.
  */
+import { assertArray } from './arguments.ts'
 import { ByteReader, concatBytes, MAX_VARINT_BYTES, readUvarint32, uvarintSize } from './bytes.ts'
 import { DecodeError } from './errors.ts'
 
@@ -78,6 +79,7 @@ const offsets = new Uint16Array(1 << MAX_TABLE_BITS)
 const short = new Uint8Array(HEADER_BYTES + maxElementsSize(SHORT_BYTES))
 
 export function compressSnappy(input: Uint8Array): Uint8Array {
+  assertArray(input)
   const isShort = input.length <= SHORT_BYTES
   // The operating system commits memory only for the pages that are written.
   const output = isShort ? short : new Uint8Array(HEADER_BYTES + maxElementsSize(input.length))

@@ -4,10 +4,13 @@
  * same bytes.
  */
 
+import { assertArray, assertText } from './arguments.ts'
+
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 /** Decodes the bytes from `start` to `end`. `encodeText(decodeText(b))` equals `b` for all bytes. */
 export function decodeText(bytes: Uint8Array, start = 0, end: number = bytes.length): string {
+  assertArray(bytes)
   return (end - start <= SHORT_TEXT_BYTES ? shortAscii(bytes, start, end) : undefined) ?? longText(bytes, start, end)
 }
 
@@ -15,6 +18,7 @@ export function decodeText(bytes: Uint8Array, start = 0, end: number = bytes.len
  * Encodes a string as UTF-8. Lone surrogates U+DC80 … U+DCFF are turned back into the raw bytes that they represent.
  */
 export function encodeText(text: string): Uint8Array {
+  assertText(text)
   const bytes = new Uint8Array(textSize(text))
   writeText(bytes, 0, text)
   return bytes

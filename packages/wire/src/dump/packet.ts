@@ -9,6 +9,7 @@ import { equalBytes } from '@hearsay/encoding/internal'
 import { parseAddress } from '../address.ts'
 import { expandMessage } from '../compression.ts'
 import { ENCRYPTION_OVERHEAD_BYTES, type Encryption, Keyring, keyFingerprint, openBody } from '../encryption.ts'
+import { listKeys } from '../key-text.ts'
 import { type LabelMode, labelBytes, readLabel } from '../label.ts'
 import { MAX_DECOMPRESSED_BYTES, MAX_WRAPPER_DEPTH } from '../limits.ts'
 import { type Compressed, compressed, MessageType, packetCodec } from '../messages.ts'
@@ -37,7 +38,7 @@ export function dumpPacket(bytes: Uint8Array, options: PacketDumpOptions = {}): 
   const settings = {
     ...options,
     labelMode: options.labelMode ?? 'ignore',
-    encryption: { keyring: new Keyring(options.keys), verifyIncoming: options.verifyIncoming ?? true },
+    encryption: { keyring: new Keyring(listKeys(options.keys ?? [])), verifyIncoming: options.verifyIncoming ?? true },
   }
   const { writer, dump } = new DumpBuilder('packet', bytes)
   if (options.framing === 'dskit') dumpPacketFrame(writer, (start, end) => dumpDatagram(writer, start, end, settings))

@@ -1,7 +1,9 @@
 /** Produces annotated dumps of stream messages. */
+
 import { ByteReader, DecodeError, decodeText } from '@hearsay/encoding'
 import { concatBytes } from '@hearsay/encoding/internal'
 import { FRAME_HEADER_BYTES, frameBodyBytes, Keyring } from '../encryption.ts'
+import { listKeys } from '../key-text.ts'
 import { checkLabel, labelBytes } from '../label.ts'
 import {
   MAX_COMPRESSED_BYTES,
@@ -50,7 +52,7 @@ export interface StreamDumpOptions extends DumpOptions {
  */
 export function dumpStream(bytes: Uint8Array, options: StreamDumpOptions = {}): Dump {
   const { role = 'acceptor', framing = 'none' } = options
-  const keyring = new Keyring(options.keys)
+  const keyring = new Keyring(listKeys(options.keys ?? []))
   const { writer, dump } = new DumpBuilder('stream', bytes)
   // Replies have neither dskit's first byte nor a label.
   const isFramed = framing === 'dskit' && role === 'acceptor'
