@@ -229,11 +229,14 @@ export class SocketStream implements TransportStream {
     if (socket.destroyed || this.#isClosing) return
     this.#isClosing = true
     // The operating system still sends what it has accepted. Go members log a reset, so none is sent needlessly.
-    const finish = (): void => void (socket.writableLength === 0 ? socket.destroy() : this.#reset())
-    if (socket.writableLength === 0 || graceMs === 0) return finish()
+    // On Deno and Bun, a TLS socket reports a write as done while the TCP socket still has it queued.
+    const isSent = (): boolean => socket.writableLength + this.#raw.writableLength === 0
+    const finish = (): void => void (isSent() ? socket.destroy() : this.#reset())
+    if (isSent() || graceMs === 0) return finish()
     if (!socket.writableEnded) this.#error ??= closedEarly(this.remote)
     socket.once('close', socketTimeout(graceMs, finish))
-    socket.once('finish', finish).end()
+    for (const each of new Set([socket, this.#raw])) each.once('finish', () => isSent() && finish())
+    socket.end()
   }
 
   /** Closes the socket so that the peer gets an error. It would take an ordinary close for the end of the data. */
