@@ -17,6 +17,7 @@ import { PUBLISHED_PREFIX } from '../src/replica/reserves.ts'
 import { MAX_UNDECLARED_BYTES, UndeclaredPairs } from '../src/replica/unmerged-pairs.ts'
 import { PairQueue, type QueuedPair } from '../src/store/pair-queue.ts'
 import { MAX_LOGGED_BYTES, WriteLog } from '../src/sync/write-log.ts'
+import { MAX_RECENT_BYTES, RecentChanges } from '../src/tree/recent-changes.ts'
 import { Counter } from '../src/values/counter.ts'
 import { isLive } from '../src/values/counts.ts'
 import { type Part, PartMap } from '../src/values/part-map.ts'
@@ -212,10 +213,33 @@ describe('a table at its limits', () => {
         fresh.clear()
       }
       const check = (): void => {
+        backlog.assertInvariants()
         expect(backlog.newBytes).toBe(sumOf(waiting, (item) => (fresh.has(item) ? item.payload.length : 0)))
         expect(sumOf(waiting, ({ payload }) => payload.length)).toBeLessThanOrEqual(MAX_WAITING_CHANGE_BYTES)
       }
       return [check, { add, addMore: add, next: () => backlog.next()?.onFinished('transmitted'), reset }]
+    },
+    RecentChanges() {
+      const recent = new RecentChanges()
+      let now = 0
+      const add = (pick: number) => recent.add(changeOf(pick, MAX_RECENT_BYTES / 2), now)
+      const take = (pick: number) => recent.take(bytes(pick, MAX_RECENT_BYTES / 2), now)
+      const wait = (pick: number) => (now += choose([1, 600_000], pick))
+      return [() => recent.assertInvariants(), { add, addMore: add, take, wait }]
+    },
+    UnappliedPairs() {
+      const pairs = new UnappliedPairs()
+      const memberOf = (pick: number): string => choose(['m0', 'm1'], pick >> 4)
+      return [
+        () => pairs.assertInvariants(),
+        {
+          reject: (pick) => pairs.rejected(keyOf(pick), { member: memberOf(pick), codecId: 'c', awaits: 'capacity' }),
+          accept: (pick) => pairs.accepted(keyOf(pick), memberOf(pick)),
+          expire: (pick) => pairs.expired(keyOf(pick)),
+          review: (pick) => pairs.review(pick % 3),
+          request: (pick) => pairs.requested((member) => member === memberOf(pick)),
+        },
+      ]
     },
     UndeclaredPairs() {
       const pairs = new UndeclaredPairs()
@@ -254,6 +278,7 @@ describe('a table at its limits', () => {
         else if (item) queue.hold(held[held.push(item) - 1]!)
       }
       const check = (): void => {
+        queue.assertInvariants()
         const sizeBytes = sumOf(unreleased, ({ pair }) => pair.value.length + 2 * pair.key.length + 64)
         expect([queue.size, queue.bytes]).toEqual([unreleased.size, sizeBytes])
       }

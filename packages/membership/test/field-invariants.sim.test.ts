@@ -2,7 +2,7 @@
 // Method: random histories of one state machine, and of a whole member in a cluster with faults.
 
 import { runs } from '@hearsay/vitest-config/runs'
-import type { Ping } from '@hearsay/wire'
+import { encodePacket, Part, type Ping } from '@hearsay/wire'
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { lan } from '../src/types/tuning.ts'
@@ -41,8 +41,11 @@ it('the failure detector forgets a broken link when the record of its member is 
   bench.machine.assertInvariants()
 })
 
+/** A packet that expands enough to be queued. */
+const largePacket = encodePacket([Part.of({ type: 'user', payload: new Uint8Array(70_000) })], { compression: 'lzw' })
+
 it("a member's invariants hold during joins, partitions and crashes", async () => {
-  const actions = ['join', 'be joined', 'cut', 'heal', 'crash', 'metadata', 'connect', 'leave'] as const
+  const actions = ['join', 'be joined', 'cut', 'heal', 'crash', 'metadata', 'connect', 'message', 'leave'] as const
   const history = fc.array(fc.tuple(fc.constantFrom(...actions), fc.constantFrom(1, 3, 60, 900)), {
     minLength: 10,
     maxLength: 10,
@@ -52,11 +55,14 @@ it("a member's invariants hold during joins, partitions and crashes", async () =
       const world = new World()
       const network = world.network({ delayMs: () => 1 })
       const member = world.member('a', network, { logger: false })
+      member.on('message', () => {})
       await world.finish(member.start())
       await world.finish(member.join(['10.9.9.9:7946']))
       member.assertInvariants()
       const [seed, other] = await world.cluster(['b', 'c'], network)
       seed!.acceptMembers({ answer: (_, hello) => hello, opened: () => {} })
+      const sender = network.transport()
+      await world.finish(sender.listen({ onPacket() {}, onStream() {}, onDrop() {} }))
       const calls: Promise<unknown>[] = []
       const perform = {
         join: () => member.join([seed!.address, other!.address]),
@@ -65,6 +71,7 @@ it("a member's invariants hold during joins, partitions and crashes", async () =
         heal: () => network.heal(),
         crash: () => other!.close(),
         connect: () => member.dialMember('b', Uint8Array.of(1)),
+        message: async () => sender.send(member.address, largePacket, 'gossip'),
         leave: () => member.leave(),
         metadata: () => member.updateMeta(new Uint8Array(calls.length)),
       }
@@ -73,7 +80,7 @@ it("a member's invariants hold during joins, partitions and crashes", async () =
         await world.pass(durationMs)
         member.assertInvariants()
       }
-      await world.finish(Promise.all([...calls, member.close(), seed!.close(), other!.close()]))
+      await world.finish(Promise.all([...calls, member.close(), seed!.close(), other!.close(), sender.close()]))
     }),
     { numRuns: runs(15), endOnFailure: true },
   )

@@ -2,6 +2,7 @@
  * Remembers the received values that were rejected or had expired. A sender stops repairing a key that keeps differing,
  * so the receiver must request the value again once it can accept it.
  */
+import { invariant } from '@hearsay/runtime/internal'
 import { placeOf } from '../replica/digests.ts'
 
 /** Maximum number of keys remembered as rejected, and as expired. Anti-entropy retries the others once an hour. */
@@ -80,6 +81,17 @@ export class UnappliedPairs {
   requested(isAsked: (member: string) => boolean): void {
     for (const [place, { member }] of this.#wanted)
       if (isAsked(member) && this.#wanted.delete(place)) this.#unanswered.add(place)
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    for (const place of [...this.#wanted.keys(), ...this.#unanswered])
+      invariant(this.#rejections.has(place), 'only rejected pairs are wanted or unanswered')
+    invariant(this.#unanswered.isDisjointFrom(this.#wanted), 'no pair is both wanted and unanswered')
+    invariant(
+      Math.max(this.#rejections.size, this.#expired.size) <= MAX_UNAPPLIED_KEYS,
+      'the tables are within their limit',
+    )
   }
 
   #forget(place: number): void {

@@ -1,5 +1,5 @@
 /** Buffers changes while the gossip queue is full. */
-import { OrderedMap } from '@hearsay/runtime/internal'
+import { invariant, OrderedMap, sumOf } from '@hearsay/runtime/internal'
 import type { KvBroadcastEnd, QueuedBroadcast } from '../types/delegate.ts'
 
 /**
@@ -62,6 +62,17 @@ export class Backlog {
   /** Removes all changes, and finishes each with the given reason. */
   clear(end: KvBroadcastEnd): void {
     for (let item = this.#removeOldest(); item; item = this.#removeOldest()) item.onFinished(end)
+  }
+
+  /** @internal Returns the totals, for the checks of the owner. */
+  assertInvariants(): { readonly count: number; readonly bytes: number } {
+    const waiting = Array.from(this.#byName, ([, each]) => each)
+    const bytesOf = (some: readonly Waiting[]): number => sumOf(some, ({ item }) => item.payload.length)
+    const fresh = waiting.filter(({ item, generation }) => item.class === 'local' && generation === this.#generation)
+    invariant(this.#bytes === bytesOf(waiting), '#bytes is the size of the backlog')
+    invariant(this.#newBytes === bytesOf(fresh), '#newBytes is the size of the new local changes')
+    invariant(this.#bytes <= MAX_WAITING_CHANGE_BYTES || waiting.length === 1, '#bytes is within its limit')
+    return { count: waiting.length, bytes: this.#bytes }
   }
 
   #removeOldest(): QueuedBroadcast | undefined {

@@ -3,7 +3,7 @@
  * slow.
  */
 
-import { pause, whenAborted } from '@hearsay/runtime/internal'
+import { invariant, pause, whenAborted } from '@hearsay/runtime/internal'
 import type { Counters } from '../telemetry/metrics.ts'
 import type { KvBroadcast, KvBroadcastEnd, KvHost, QueuedBroadcast } from '../types/delegate.ts'
 import { type KvSystem, randomBelow } from '../types/system.ts'
@@ -84,6 +84,17 @@ export class SentChanges {
   /** Whether the gossip queue is full, so that further changes go to the backlog. */
   get isSaturated(): boolean {
     return this.#gossipedBytes >= this.maxGossipedBytes
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    const backlog = this.#backlog.assertInvariants()
+    const { local, relayed } = this.#queued
+    const [gossipedCount, bytes] = [local + relayed - backlog.count, this.queuedBytes - backlog.bytes]
+    invariant(Math.min(local, relayed, gossipedCount) >= 0, '#queued includes the backlog')
+    invariant(this.#gossipedBytes >= 0 && this.#gossipedBytes <= bytes, '#gossipedBytes counts only gossiped changes')
+    invariant(gossipedCount > 0 || bytes === 0, 'queuedBytes counts only queued changes')
+    invariant(backlog.count === 0 || this.isSaturated, 'changes wait only while the gossip queue is saturated')
   }
 
   /** Records a change that gossip dropped because it exceeds the message size limit or the queue overflowed. */

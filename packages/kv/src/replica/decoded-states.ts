@@ -1,6 +1,6 @@
 /** Bounds the decoded states that a store keeps beside the encodings of its entries. */
 
-import { Fifo } from '@hearsay/runtime/internal'
+import { Fifo, invariant } from '@hearsay/runtime/internal'
 import type { Entry } from './entry.ts'
 
 /** Maximum number of small values that stay decoded after a read. Older ones stay while the application holds them. */
@@ -46,5 +46,11 @@ export class DecodedStates {
     const { visible, rules } = entry
     // Freezing is slow, so only the first read does it. The shared empty state is replaced on every read instead.
     return isFirstRead || visible === rules.sharedEmpty ? rules.readOnly(visible) : visible
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    invariant(this.#readOrder.length === this.#readKeys.size, '#readOrder lists #readKeys')
+    invariant(this.#readKeys.size <= MAX_DECODED_KEYS, '#readKeys is within its limit')
   }
 }

@@ -142,6 +142,7 @@ export class EntryTable {
         'sentBytes bounds the encoding',
       )
     }
+    this.decoded.assertInvariants()
   }
 
   /** Returns the `limit` most recently changed keys that are listed, oldest first. It does not sort the whole table. */

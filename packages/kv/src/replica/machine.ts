@@ -73,6 +73,7 @@ export class KvMachine {
     invariant(this.pendingChanges.size === 0 || this.#replica.notifyAt !== undefined, 'pending changes have a deadline')
     this.table.assertInvariants()
     this.foreignEntries.assertInvariants()
+    this.pendingChanges.assertInvariants()
   }
 
   /**

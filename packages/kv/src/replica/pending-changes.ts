@@ -1,6 +1,6 @@
 /** Changes that await delivery to watchers. */
 
-import { Fifo } from '@hearsay/runtime/internal'
+import { Fifo, invariant } from '@hearsay/runtime/internal'
 import type { UnixMs } from '../types/system.ts'
 import type { AnyValueType } from '../types/value-type.ts'
 
@@ -41,6 +41,11 @@ export class PendingChanges {
     const note = this.#notes.get(key)
     this.#notes.delete(key)
     return note
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    invariant(this.#keys.length === this.#notes.size, '#keys lists the keys of #notes')
   }
 }
 

@@ -1,5 +1,5 @@
 /** The queue of received pairs waiting to be merged. */
-import { Fifo } from '@hearsay/runtime/internal'
+import { Fifo, invariant, sumOf } from '@hearsay/runtime/internal'
 import type { RemotePair } from '../replica/inputs-effects.ts'
 
 /** A group of received key-value pairs and full states, delimited by calls of `Receiver.idle`. */
@@ -131,6 +131,20 @@ export class PairQueue {
     this.#held.clear()
     this.#size = 0
     this.#bytes = 0
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    const turns = this.#turns.toArray()
+    const later = [...this.#byKey.values()].flatMap((each) => each?.toArray() ?? [])
+    invariant(this.#size === this.#byKey.size + later.length, '#size counts the unreleased pairs')
+    invariant(this.#byKey.size === turns.length + this.#held.size, 'each key has a turn or is held')
+    const queuedBytes = sumOf([...turns, ...later], sizeOf)
+    invariant(
+      this.#held.size === 0 ? this.#bytes === queuedBytes : this.#bytes > queuedBytes,
+      '#bytes matches the pairs',
+    )
+    invariant(this.#bytes <= this.#maxBytes, '#bytes is within its limit')
   }
 }
 

@@ -124,6 +124,12 @@ export class Receiver {
     const waitingCount = sumOf([...this.#awaited.toArray(), this.#arrivals], (group) => group.waitingCount)
     invariant(waitingCount === this.#pairs.size + this.#states.length, 'the arrivals count all queued input')
     invariant(!this.#isBusy || this.#isScheduled, 'queued input has a slice scheduled')
+    this.#pairs.assertInvariants()
+    const stateBytes = sumOf(this.#states.toArray(), ({ sizeBytes }) => sizeBytes)
+    invariant(this.#stateBytes === stateBytes, '#stateBytes is the size of #states')
+    invariant(this.#queuedChanges.size <= this.#pairs.size, 'only queued pairs are in #queuedChanges')
+    invariant(this.#recentOrder.length === this.#recent.size, '#recentOrder lists #recent')
+    invariant(this.#recent.size <= MAX_RECENT_CHANGES, '#recent is within its limit')
   }
 
   /** Handles one gossiped pair. `payload` is borrowed. */

@@ -1,5 +1,6 @@
 /** A history of recently sent and received messages, for debugging a cluster. */
 
+import { invariant, sumOf } from '@hearsay/runtime/internal'
 import { decodePair, type KvPair } from '../replica/codec.ts'
 import type { Entry } from '../replica/entry.ts'
 import type { KvEffect, PairChannel } from '../replica/inputs-effects.ts'
@@ -82,6 +83,14 @@ export class MessageHistory {
     for (const kept of [this.#sent, this.#received]) {
       kept.messages.length = 0
       kept.bytes = 0
+    }
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    for (const { messages, bytes } of [this.#sent, this.#received]) {
+      invariant(bytes === sumOf(messages, ({ sizeBytes }) => sizeBytes), 'bytes is the size of the kept messages')
+      invariant(bytes <= this.maxBytes, 'the kept messages are within their limit')
     }
   }
 

@@ -110,6 +110,7 @@ export class Dissemination {
   /** @internal */
   assertInvariants(): void {
     invariant(this.#outgoing.length === 0 || this.#cancelFlush !== undefined, 'outgoing changes have a flush scheduled')
+    this.#recent.assertInvariants()
   }
 
   /** Sends or forwards a change that was new to this store, by the route that suits its source. */

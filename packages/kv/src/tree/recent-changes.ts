@@ -1,5 +1,5 @@
 /** Changes that were sent or received over connections in the last seconds and have not been gossiped. */
-import { Fifo } from '@hearsay/runtime/internal'
+import { Fifo, invariant, sumOf } from '@hearsay/runtime/internal'
 import { digestOf } from '../replica/digests.ts'
 import type { KvBroadcast } from '../types/delegate.ts'
 
@@ -54,6 +54,15 @@ export class RecentChanges {
   all(now: number): KvBroadcast[] {
     this.#index(now)
     return Array.from(this.#byDigest.values(), ({ change }) => change!)
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    const indexed = new Set(this.#indexed.toArray())
+    const bytes = sumOf([...indexed, ...this.#unindexed.toArray()], ({ sizeBytes }) => sizeBytes)
+    invariant(this.#bytes === bytes && bytes <= MAX_RECENT_BYTES, '#bytes is the size of both queues, within its limit')
+    for (const recent of this.#byDigest.values())
+      invariant(indexed.has(recent) && recent.change !== undefined, '#byDigest has only changes that are kept')
   }
 
   #index(now: number): void {

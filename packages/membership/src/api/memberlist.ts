@@ -181,7 +181,9 @@ export class Memberlist {
   /** @internal */
   assertInvariants(): void {
     this.#machine?.assertInvariants()
-    this.#network.streams.assertInvariants()
+    this.#network.assertInvariants()
+    this.#driver?.assertInvariants()
+    this.#listeners.notifications.assertInvariants()
   }
 
   /** Adds a delegate. Throws `ALREADY_STARTED` after `start`. */

@@ -84,8 +84,10 @@ export class BroadcastQueue {
   assertInvariants(): void {
     const lanes = Object.values(this.#lanes)
     invariant(this.#itemCount === sumOf(lanes, (lane) => lane.all().length), '#itemCount matches the lanes')
-    for (const lane of lanes)
+    for (const lane of lanes) {
+      invariant(lane.items === lane.all().length, "a lane's count matches its items")
       invariant(lane.bytes === sumOf(lane.all(), ({ sizeBytes }) => sizeBytes), "a lane's bytes match its items")
+    }
     for (const item of this.#lanes.control.all())
       invariant(this.#byPeer.get(item.peer) === item, '#byPeer has every control item')
   }

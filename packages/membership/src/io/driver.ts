@@ -4,7 +4,7 @@
  */
 
 import type { System } from '@hearsay/runtime'
-import { Driver } from '@hearsay/runtime/internal'
+import { Driver, invariant } from '@hearsay/runtime/internal'
 import { type Deadline, isVerdict } from '../table/deadlines.ts'
 import type { Effect, Input } from '../types/inputs-effects.ts'
 import { WAITING_PACKETS_LIMIT } from '../types/tuning.ts'
@@ -123,6 +123,18 @@ export class MembershipDriver extends Driver<Input, Effect> {
     this.#packetsLeft--
     this.#waitingPackets--
     return true
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    invariant(
+      this.#waitingPackets >= 0 && this.#waitingPackets <= this.#waitingPacketsLimit,
+      'the packets are within their limit',
+    )
+    invariant(
+      !this.isIdle || this.isStopped || this.#waitingPackets === 0,
+      'no packet is counted while the queue is empty',
+    )
   }
 
   #refillLater(): void {

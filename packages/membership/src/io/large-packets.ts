@@ -4,6 +4,7 @@
  */
 
 import type { System } from '@hearsay/runtime'
+import { invariant } from '@hearsay/runtime/internal'
 import type { Address } from '@hearsay/transport'
 import { type Drop, type DropReason, decodePacket, type PacketMessage } from '@hearsay/wire'
 import type { ReadingTurns } from './reading-turns.ts'
@@ -80,6 +81,19 @@ export class LargePackets {
       this.#onRead(from, this.#read(payload))
     }
     this.#turns.take({ sizeBytes, read })
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    invariant(this.#waiting >= 0 && this.#waitingBytes >= 0, 'no packet is released twice')
+    invariant(
+      (this.#waiting === 0) === (this.#waitingBytes === 0),
+      'the count and the size of the queue are 0 together',
+    )
+    invariant(
+      this.#expandableBytes >= 0 && this.#expandableBytes <= this.#bytesPerSecond,
+      'the budget is within its range',
+    )
   }
 
   #read(payload: Uint8Array): ReadPacket {

@@ -102,6 +102,12 @@ export class Network implements TransportHandler, StreamNetwork {
     return { isLoopbackOnly, allows: allowed.isEmpty ? undefined : (ip) => allowed.containsText(ip) }
   }
 
+  /** @internal */
+  assertInvariants(): void {
+    this.streams.assertInvariants()
+    this.#largePackets.assertInvariants()
+  }
+
   /** Applies the allowed networks for a transport that does not, and counts what it refuses. */
   #admits(from: Address): boolean {
     if (this.admission.isOnSockets || this.admission.allows(from)) return true

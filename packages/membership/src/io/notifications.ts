@@ -1,7 +1,7 @@
 /** The queue of notifications for the application's listeners and hooks. */
 
 import type { System } from '@hearsay/runtime'
-import { Fifo } from '@hearsay/runtime/internal'
+import { Fifo, invariant, sumOf } from '@hearsay/runtime/internal'
 import { MAX_WAITING_NOTICE_BYTES, MAX_WAITING_NOTICES } from '../types/tuning.ts'
 
 /** Notifications delivered before yielding to the event loop. */
@@ -77,6 +77,13 @@ export class Notifications {
   /** Delivers all queued notifications synchronously. */
   flush(): void {
     while (this.#deliverOne());
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    const bytes = sumOf(this.#waiting.toArray(), ({ sizeBytes }) => sizeBytes)
+    invariant(this.#waitingBytes === bytes, '#waitingBytes is the size of the queue')
+    invariant(bytes <= MAX_WAITING_NOTICE_BYTES, 'the queue is within its limit')
   }
 
   #schedule(): void {

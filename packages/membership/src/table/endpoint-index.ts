@@ -1,5 +1,6 @@
 /** The address column of the member table, and the index that finds a row by endpoint. */
 
+import { invariant } from '@hearsay/runtime/internal'
 import { formatAddress } from '@hearsay/wire'
 import { capacityFor, grown } from './column-growth.ts'
 
@@ -56,6 +57,11 @@ export class EndpointIndex {
       return index
     }
     return NONE
+  }
+
+  /** @internal */
+  assertInvariants(recordCount: number): void {
+    invariant(this.#count === recordCount, 'the endpoint index has one entry for each record')
   }
 
   #link(index: number): void {

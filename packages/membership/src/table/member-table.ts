@@ -1,9 +1,12 @@
 /** The member table, stored as one array per field instead of one object per member. */
 
+import { invariant, sumOf } from '@hearsay/runtime/internal'
 import { type NodeState, type NodeStates, parseAddress, type Versions } from '@hearsay/wire'
 import { mixed } from '../types/integer-hash.ts'
 import {
   Circle,
+  indices,
+  isLive,
   type Member,
   type MemberStatus,
   NO_PEER,
@@ -282,6 +285,17 @@ export class PeerColumns implements PeerTable {
 
   news(states: NodeStates): Iterable<NodeState> {
     return states
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    const peers = [...indices(this)]
+    invariant(this.size === peers.length, 'the name index has one entry for each record')
+    invariant(this.#used === peers.length + this.#free.length, 'each index has a record or is free')
+    invariant(this.#liveCount === sumOf(peers, (peer) => Number(isLive(this, peer))), '#liveCount matches the records')
+    this.#byEndpoint.assertInvariants(peers.length)
+    this.#pool.assertInvariants(sumOf(peers, (peer) => Number(this.versions(peer) !== null)))
+    this.#metas.assertInvariants()
   }
 
   #changed(index: PeerIndex): void {

@@ -1,4 +1,5 @@
 /** The metadata column of the member table. */
+import { invariant, sumOf } from '@hearsay/runtime/internal'
 import { capacityFor, grown } from './column-growth.ts'
 
 const noBytes = new Uint8Array(0)
@@ -50,6 +51,15 @@ export class MetaColumn {
     } else this.#garbage += length - value.length
     this.#lengths[index] = value.length
     this.#bytes.set(value, this.#offsets[index]!)
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    invariant(
+      this.#end === sumOf(this.#lengths, (length) => length) + this.#garbage,
+      '#end covers metadata and garbage',
+    )
+    invariant(this.#end <= this.#bytes.length, '#end lies within #bytes')
   }
 
   #reserve(sizeBytes: number): void {

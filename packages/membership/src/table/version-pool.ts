@@ -1,4 +1,5 @@
 /** The protocol versions of the members, with each distinct combination stored once. */
+import { invariant, sumOf } from '@hearsay/runtime/internal'
 import type { Versions } from '@hearsay/wire'
 
 /** Distinct protocol version combinations stored. They are indexed by a 16-bit number. */
@@ -44,6 +45,12 @@ export class VersionPool {
 
   get(number: number): Versions | null {
     return this.#kinds[number]!
+  }
+
+  /** @internal */
+  assertInvariants(useCount: number): void {
+    invariant(sumOf(this.#counts, (count) => count) === useCount, 'the counts match the records that have versions')
+    invariant(this.#numbers.size + this.#free.length === this.#kinds.length - 1, 'each number is in use or free')
   }
 
   #make(key: number, versions: Versions): number {

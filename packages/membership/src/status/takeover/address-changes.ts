@@ -1,4 +1,5 @@
 /** The check of the old address of a member that has left, before its name moves to a new one. */
+import { invariant } from '@hearsay/runtime/internal'
 import { type Dead, formatAddress, type Ping } from '@hearsay/wire'
 import { DeadlineHeap, deadlineOrder, type Timed } from '../../table/deadlines.ts'
 import type { CompleteAlive, PeerIndex, Source } from '../../types/members.ts'
@@ -97,6 +98,12 @@ export class AddressChanges {
   stop(): void {
     this.#byName.clear()
     this.#deadlines.clear()
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    invariant(this.#deadlines.size === this.#byName.size, 'each address change has one deadline')
+    invariant(this.#byName.size <= MAX_ADDRESS_CHANGES, 'the address changes are within their limit')
   }
 
   #end(change: AddressChange): void {
