@@ -11,12 +11,15 @@ import { AckTimeout } from '../src/connections/ack-timeout.ts'
 import { PeerLink, type Pending } from '../src/connections/peer-link.ts'
 import { Backlog, MAX_WAITING_CHANGE_BYTES } from '../src/gossip/backlog.ts'
 import { asUnixMs, counter, KvError, type KvStoreOptions, lastWriterMap, orSet, register } from '../src/index.ts'
+import { encodeFullState, encodePair } from '../src/replica/codec.ts'
 import { DeletionLog } from '../src/replica/deletion-log.ts'
 import { BucketDigests } from '../src/replica/digests.ts'
 import { PUBLISHED_PREFIX } from '../src/replica/reserves.ts'
 import { MAX_UNDECLARED_BYTES, UndeclaredPairs } from '../src/replica/unmerged-pairs.ts'
 import { PairQueue, type QueuedPair } from '../src/store/pair-queue.ts'
+import { Receiver } from '../src/store/receiver.ts'
 import { MAX_LOGGED_BYTES, WriteLog } from '../src/sync/write-log.ts'
+import { Counters } from '../src/telemetry/metrics.ts'
 import { MAX_RECENT_BYTES, RecentChanges } from '../src/tree/recent-changes.ts'
 import { Counter } from '../src/values/counter.ts'
 import { isLive } from '../src/values/counts.ts'
@@ -230,14 +233,48 @@ describe('a table at its limits', () => {
     UnappliedPairs() {
       const pairs = new UnappliedPairs()
       const memberOf = (pick: number): string => choose(['m0', 'm1'], pick >> 4)
+      const reject = (pick: number): void =>
+        pairs.rejected(keyOf(pick), { member: memberOf(pick), codecId: 'c', awaits: 'capacity' })
       return [
         () => pairs.assertInvariants(),
         {
-          reject: (pick) => pairs.rejected(keyOf(pick), { member: memberOf(pick), codecId: 'c', awaits: 'capacity' }),
-          accept: (pick) => pairs.accepted(keyOf(pick), memberOf(pick)),
+          reject,
+          rejectAndReview: (pick) => {
+            reject(pick)
+            pairs.review(2)
+          },
+          accept: (pick) => pairs.accepted(keyOf(pick), choose([memberOf(pick), undefined], pick >> 8)),
           expire: (pick) => pairs.expired(keyOf(pick)),
           review: (pick) => pairs.review(pick % 3),
           request: (pick) => pairs.requested((member) => member === memberOf(pick)),
+        },
+      ]
+    },
+    Receiver() {
+      const slices: (() => void)[] = []
+      let now = 0
+      const receiver = new Receiver(new PairQueue(), {
+        // Each reading of the clock takes a millisecond, so that a slice leaves input queued.
+        system: { now: () => now++, afterIo: (slice) => void slices.push(slice) },
+        counters: new Counters(),
+        sliceMs: 4,
+        reading: () => undefined,
+        mayRepeat: () => true,
+        merge: (batch) => batch.filter(({ pair }) => pair.key === 'k0'),
+        reject() {},
+      })
+      const encoded = (count: number, pick: number) =>
+        Array.from({ length: count }, (_, index) => encodePair({ ...pairOf(0, 0), key: `k${(pick % 50) + index}` }))
+      const drain = (): void => {
+        while (slices.length > 0) slices.shift()!()
+      }
+      return [
+        () => receiver.assertInvariants(),
+        {
+          gossip: (pick) => encoded(50, pick).map((message) => receiver.broadcast(message)),
+          state: (pick) => receiver.fullState(encodeFullState(encoded(300, pick))),
+          slice: () => slices.shift()?.(),
+          drain,
         },
       ]
     },
