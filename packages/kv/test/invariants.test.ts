@@ -255,7 +255,12 @@ describe('a table at its limits', () => {
       let now = 0
       const receiver = new Receiver(new PairQueue(), {
         // Each reading of the clock takes a millisecond, so that a slice leaves input queued.
-        system: { now: () => now++, afterIo: (slice) => void slices.push(slice) },
+        system: {
+          now: () => now++,
+          afterIo: (slice) => void slices.push(slice),
+          wallNow: () => asUnixMs(START),
+          arm: () => () => {},
+        },
         counters: new Counters(),
         sliceMs: 4,
         reading: () => undefined,
