@@ -1,7 +1,7 @@
 /** The directory in which a member keeps its store, its tokens and its incarnation. */
 import { createHash } from 'node:crypto'
 import { join, resolve } from 'node:path'
-import type { KvStore } from '@hearsay/kv'
+import { KvError, type KvStore } from '@hearsay/kv'
 import type { IncarnationStore, MemberProblem } from '@hearsay/membership'
 import type { TokenStore } from '@hearsay/ring'
 import type { Logger, ProblemLogger } from '@hearsay/runtime'
@@ -101,6 +101,7 @@ type Opened = Awaited<ReturnType<DataDir['open']>>
 export class DataDir {
   /** The default `incarnationStore` of the `Memberlist` that replicates the store. */
   readonly incarnationStore: IncarnationStore
+  readonly #store: KvStore
   readonly #path: string
   readonly #logger: ProblemLogger
   readonly #disk: Disk
@@ -129,6 +130,7 @@ export class DataDir {
     this.incarnationStore = this.#incarnation
     const claim = () => (store.member ? memberClaim(store.member, options) : optionsClaim(options))
     this.#cluster = new ClusterFile(path, claim, system.disk)
+    this.#store = store
     this.#path = path
     this.#logger = logger
     this.#disk = system.disk
@@ -147,7 +149,8 @@ export class DataDir {
       open: () => (this.#opening = this.#openAtStart()),
       save: () => this.#storeFile.saveNow(),
       problems: () => this.problems(),
-      close: () => this.close().then(() => this.#whyUnsaved()),
+      close: () => this.#closeOnce().then(() => this.#whyUnsaved()),
+      dispose: () => this.close(),
     }
   }
 
@@ -222,9 +225,23 @@ export class DataDir {
 
   /**
    * Saves the store's latest changes and releases the lock. If the store is replicated, `memberlist.leave()` and
-   * `memberlist.close()` do this last, because the memberlist writes its incarnation here.
+   * `memberlist.close()` do this last, because the memberlist writes its incarnation here, and `leave()` reports a loss.
+   * Otherwise the store rejects further writes, and this rejects with WRITES_UNCONFIRMED if a write is in no save.
    */
-  close(): Promise<void> {
+  async close(): Promise<void> {
+    const { isAttached, member } = this.#store
+    if (this.#isOpen && !member)
+      this.#store.rejectWrites('the DataDir of this store was closed, so a write would not be saved')
+    await this.#closeOnce()
+    const cause = isAttached ? undefined : this.#whyUnsaved()
+    if (cause === undefined) return
+    const remedy = 'Open a directory that is writable and has free space, and repeat the writes.'
+    throw new KvError('WRITES_UNCONFIRMED', `the latest writes could not be saved: ${cause.message}. ${remedy}`, {
+      cause,
+    })
+  }
+
+  #closeOnce(): Promise<void> {
     this.#closing ??= this.#close()
     return this.#closing
   }

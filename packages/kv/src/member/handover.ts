@@ -111,7 +111,7 @@ export class Handover {
 
   /** Rejects further writes, and waits until the last ones are delivered. Call it after the leave is announced. */
   async finish(): Promise<void> {
-    this.#store.rejectWrites()
+    this.#store.rejectWrites('the store is closing, because its member has left the cluster')
     // Another leaving member may have just handed its store to this one.
     await this.#limit.allows(this.#store.idle())
     this.#editCount = this.#store.link.log.editCount
@@ -141,8 +141,35 @@ export class Handover {
     return this.#wasPushed && staying.length > 0 && isOver
   }
 
-  hasRejected(member: string, key: string): boolean {
-    return this.#attempts.get(member)?.refused.has(key) ?? false
+  hasAnswered(member: string): boolean {
+    return this.#hasAnswered(member)
+  }
+
+  /** Whether a member has answered that it does not keep some key. */
+  get hasRejections(): boolean {
+    return this.#attempts.values().some(({ refused }) => refused.size > 0)
+  }
+
+  /** Whether some member has answered for a key, and every one that has does not keep it. */
+  isRejected(key: string, isOnlyForHearsay: boolean): boolean {
+    let isRejected = false
+    for (const { refused, isAnswered, incarnation = 0 } of this.#attempts.values()) {
+      if (isOnlyForHearsay && !runsHearsay(incarnation)) continue
+      if (refused.has(key)) isRejected = true
+      else if (isAnswered) return false
+    }
+    return isRejected
+  }
+
+  /** Syncs with a member that is leaving too, but whose `dataDir` will keep the store. */
+  askLeaving(member: string): void {
+    const now = this.#limit.timers.now()
+    if (
+      this.#store.link.peers?.connectionId(member) !== undefined &&
+      !this.#hasAnswered(member) &&
+      this.#mayAsk(member, now)
+    )
+      this.#ask(member, 'connection', now)
   }
 
   /** Whether the latest sync with a member has failed, as it does at once if its port refuses. */
@@ -271,7 +298,7 @@ export class Handover {
       const isAnswered = await (this.#isFinal ? members.exchangeAfterLeave(member) : members.exchangeWith(member))
       return isAnswered ? (this.#shown.get(member) ?? shownIn(new Uint8Array(0))) : undefined
     }
-    const own = link.ownKeys()
+    const own = link.writes.keysAfter(0)
     const data = new Map(link.data())
     // A removal may have no entry, and travels in the deletion log.
     if (data.has(LOG_PAIR.key)) for (const key of own) data.set(key, link.codecIdOf(key))

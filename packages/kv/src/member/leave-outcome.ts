@@ -1,5 +1,7 @@
 /** The outcomes of a leave, and how each is reported. */
 import type { ProblemLogger } from '@hearsay/runtime'
+import { shown } from '@hearsay/runtime/internal'
+import type { Peer } from '../sync/departures.ts'
 import { KvError } from '../types/errors.ts'
 
 /** Maximum number of peers in one message. */
@@ -12,26 +14,49 @@ export interface LeaveFacts {
   /** Whether the store has a `DataDir`. */
   readonly isSaved: boolean
   readonly isNameInUse: boolean
-  /** Whether this member has seeds, is not one of them, and has never been in a cluster. */
-  readonly isUnjoined: boolean
-  /** Whether there is a write that no other member is known to have. */
-  readonly hasUnconfirmedWrite: boolean
-  /** Whether such a write is meant for a member that may be running, or for a cluster that this one does not seed. */
-  readonly isWriteAwaited: boolean
+  /** Whether this member has seeds, is none of them, and has never joined. */
+  readonly isUnjoinedJob: boolean
+  /** The keys of the writes that no member has confirmed, although a member or a disk was meant to have them. */
+  readonly unconfirmedKeys: readonly string[]
+  /** Those of them that `restore` could not merge. */
+  readonly unmergedKeys: readonly string[]
+  /** The keys of the edits that found nothing to remove, for lack of the cluster's store. No save includes them. */
+  readonly ineffectiveKeys: readonly string[]
+  /** Whether there is a write of a type that is not replicated. */
+  readonly hasLocalWrite: boolean
   /** Whether members that stay have confirmed the store, or it is empty. */
   readonly isHeld: boolean
-  /** The members that stay, or were declared dead recently and have not been replaced. */
-  readonly peers: readonly string[]
+  /** The members that are meant to have the writes. */
+  readonly peers: readonly Peer[]
 }
 
-/** The outcomes that begin with `lost` make the leave reject, and `unconfirmed` is logged. */
-export function outcomeOf(facts: LeaveFacts, hasSaveFailed: boolean) {
-  if (facts.isSaved) return hasSaveFailed && facts.hasUnconfirmedWrite ? 'lost-unsaved' : 'saved'
-  if (facts.hasUnconfirmedWrite && facts.isNameInUse) return 'lost-name-in-use'
-  if (facts.hasUnconfirmedWrite && facts.isUnjoined) return 'lost-unjoined'
-  if (facts.isWriteAwaited) return 'lost-unconfirmed' // mutant: report-store
-  if (facts.isHeld) return 'confirmed'
-  return facts.peers.length === 0 ? 'last-member' : 'unconfirmed'
+const namesOf = (peers: readonly Peer[]): string =>
+  peers
+    .slice(0, MAX_NAMED_PEERS)
+    .map(({ member }) => member)
+    .join(', ')
+
+/** Says which writes end with this member and why, or returns `undefined` if none do. */
+function lossOf(facts: LeaveFacts, saveError: Error | undefined): string | undefined {
+  const { isSaved, unconfirmedKeys, ineffectiveKeys } = facts
+  if (isSaved && saveError && (unconfirmedKeys.length > 0 || facts.hasLocalWrite))
+    return `latest writes are lost, because no peer has confirmed them and they could not be saved: ${saveError.message}. Give the member a dataDir that it can write to and that has free space, and repeat the writes`
+  if (!isSaved && unconfirmedKeys.length > 0) return whyUnconfirmed(facts) // mutant: report-store
+  if (ineffectiveKeys.length > 0)
+    return `edit of ${shown(ineffectiveKeys[0])} had no effect, because the member had not received the store from its seeds. Check the seeds, set requireJoin, and repeat the edit`
+  return undefined
+}
+
+function whyUnconfirmed({ isNameInUse, isUnjoinedJob, unmergedKeys, peers }: LeaveFacts): string {
+  if (isNameInUse)
+    return 'writes are lost, because another member has its name. Give each member a unique name, and repeat the writes'
+  if (isUnjoinedJob)
+    return 'writes are lost, because it never reached a seed. Check the seeds, the label and the encryption keys, and repeat the writes'
+  if (unmergedKeys.length > 0)
+    return `restored value of ${shown(unmergedKeys[0])} is lost, because its type is undeclared, or differs from the key's. Declare the type or delete the key, and restore again`
+  if (peers.every(({ hasLeft }) => hasLeft))
+    return `writes may be lost, because the members that save the store (${JSON.stringify(namesOf(peers))}) left before they confirmed them. Repeat the writes when one has returned, or use dataDir`
+  return `writes may be lost, because no peer (${JSON.stringify(namesOf(peers))}) has confirmed them. Repeat the writes; ${REMEDY}`
 }
 
 /** Throws WRITES_UNCONFIRMED if writes end with this member. Warns if only its copy of the store may. */
@@ -40,30 +65,13 @@ export function reportLeave(
   saveError: Error | undefined,
   store: { readonly logger: Pick<ProblemLogger, 'warn'> | undefined; keys(): readonly string[] },
 ): void {
-  const peers = facts.peers.slice(0, MAX_NAMED_PEERS).join(', ')
-  const loss = (text: string): KvError =>
-    new KvError('WRITES_UNCONFIRMED', `this member has left, and its ${text}.`, saveError && { cause: saveError })
-  switch (outcomeOf(facts, saveError !== undefined)) {
-    case 'lost-unsaved':
-      throw loss(
-        `latest writes are lost, because no peer has confirmed them and they could not be saved: ${saveError!.message}. Give the member a dataDir that it can write to and that has free space, and repeat the writes`,
-      )
-    case 'lost-name-in-use':
-      throw loss(
-        'writes are lost, because another member has its name. Give each member a unique name, and repeat the writes',
-      )
-    case 'lost-unjoined':
-      throw loss(
-        'writes are lost, because it never reached a seed. Check the seeds, the label and the encryption keys, and repeat the writes',
-      )
-    case 'lost-unconfirmed':
-      throw loss(
-        `writes may be lost, because no peer (${JSON.stringify(peers)}) has confirmed them. Repeat the writes; ${REMEDY}`,
-      )
-    case 'unconfirmed':
-      store.logger?.warn(
-        `this member is leaving before a peer has confirmed its store, so data that the other members no longer have is lost; ${REMEDY}`,
-        { peers, keys: store.keys().length, code: 'HEARSAY_STORE_NOT_TRANSFERRED' },
-      )
-  }
+  const loss = lossOf(facts, saveError)
+  if (loss)
+    throw new KvError('WRITES_UNCONFIRMED', `this member has left, and its ${loss}.`, saveError && { cause: saveError })
+  const lacking = facts.peers.filter(({ hasLeft }) => !hasLeft)
+  if (facts.isSaved || facts.isHeld || lacking.length === 0) return
+  store.logger?.warn(
+    `this member is leaving before a peer has confirmed its store, so data that the other members no longer have is lost; ${REMEDY}`,
+    { peers: namesOf(lacking), keys: store.keys().length, code: 'HEARSAY_STORE_NOT_TRANSFERRED' },
+  )
 }

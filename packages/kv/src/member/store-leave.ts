@@ -6,9 +6,10 @@ import type { Peer } from '../sync/departures.ts'
 import type { ExpectedMembers } from './expected-members.ts'
 import { Handover } from './handover.ts'
 import { type LeaveFacts, reportLeave } from './leave-outcome.ts'
+import type { WriteSafety } from './write-safety.ts'
 
-/** How long a leave that would otherwise reject waits until the members whose ports refuse are declared dead. */
-const VERDICT_TIMEOUT_MS = 10_000
+/** How long a leave that would otherwise reject waits for a listed member that has not taken the store. */
+const LAST_CHANCE_MS = 10_000
 const POLL_MS = 10
 
 /** @internal Kept out of the declarations, because this package does not depend on membership. */
@@ -16,119 +17,103 @@ export class StoreLeave {
   readonly #store: KvStore
   readonly #memberlist: Memberlist
   readonly #expected: ExpectedMembers
-  // Invariant: the steps run in the order of these methods, and each sets the fields that the later ones read.
+  readonly #safety: WriteSafety
+  // Invariant: the steps run in the order of these methods, but a close may skip those before `close`.
   #limit!: TimeLimit
   #isNameInUse = false
   #handover: Handover | undefined
-  #outcome: LeaveFacts | undefined
+  #facts: LeaveFacts | undefined
 
-  constructor(store: KvStore, memberlist: Memberlist, expected: ExpectedMembers) {
+  constructor(store: KvStore, memberlist: Memberlist, expected: ExpectedMembers, safety: WriteSafety) {
     this.#store = store
     this.#memberlist = memberlist
     this.#expected = expected
+    this.#safety = safety
   }
 
   seedRetry(): 'never' | 'if-lost' | 'if-lost-or-unjoined' {
-    const { isAttached, link } = this.#store
-    if (!isAttached || link.data().next().done) return 'never'
-    return this.#expected.isUnjoined && link.ownKeys().length > 0 ? 'if-lost-or-unjoined' : 'if-lost'
+    const { isAttached, link, closing } = this.#store
+    if (!isAttached || closing.aborted || link.data().next().done) return 'never'
+    return this.#expected.isUnjoinedJob && link.writes.keysAfter(0).length > 0 ? 'if-lost-or-unjoined' : 'if-lost'
   }
 
   async startHandover(limit: TimeLimit, isNameInUse: boolean): Promise<void> {
+    const store = this.#store
     this.#limit = limit
     this.#isNameInUse = isNameInUse
     // Peers reject a member whose name is in use, so there is nobody to hand the store to.
-    if (!isNameInUse && this.#store.link.peers) this.#handover = new Handover(this.#store, this.#memberlist, limit)
-    await this.#handover?.wait()
+    if (isNameInUse || store.closing.aborted || !store.link.peers) return
+    // The grace period of restored hints ends with this member. One that has no peer's values to compare them with keeps them.
+    if (!this.#expected.isUnjoinedJob) store.useRestoredHints()
+    this.#handover = new Handover(store, this.#memberlist, limit)
+    await this.#handover.wait()
   }
 
   async awaitHandover(): Promise<void> {
     await this.#handover?.wait()
-    await this.#awaitVerdicts(this.#limit.part(VERDICT_TIMEOUT_MS))
+    await this.#tryLastChances()
   }
 
   async finishHandover(): Promise<void> {
-    const limit = this.#limit
-    await this.#handover?.finish()
-    while (this.#haveExited(this.#lacking(), false) === undefined && limit.atMost(POLL_MS) > 0)
-      await pause(limit.timers, POLL_MS, limit.signal)
-    if (!this.#store.closing.aborted) this.#outcome = this.#facts(this.#isNameInUse)
+    const handover = this.#handover
+    await handover?.finish()
+    this.#facts = this.#gatherFacts(!handover || handover.isHeld || handover.wasHeld)
+  }
+
+  close(): void {
+    // The caller has chosen to stop without a handover, so only a loss of writes is reported.
+    this.#facts ??= this.#gatherFacts(true)
+    this.#store.close()
   }
 
   async closeFiles(): Promise<void> {
     const saveError = await this.#store.files?.close()
-    if (this.#outcome) reportLeave(this.#outcome, saveError, this.#store)
+    reportLeave(this.#facts!, saveError, this.#store)
   }
 
-  #facts(isNameInUse: boolean): LeaveFacts {
-    const { isSaved, isAttached, link } = this.#store
+  /**
+   * Keeps trying while a write is unconfirmed. A member that has refused may accept again, as after the restart of a
+   * proxy. One that is leaving too may still save the write.
+   */
+  async #tryLastChances(): Promise<void> {
     const handover = this.#handover
-    const lacking = this.#lacking()
-    const isUnconfirmed = (key: string): boolean => !isSaved || link.log.latestOf(key) > link.departures.savedWrites
+    if (handover === undefined || this.#store.isSaved) return
+    const limit = this.#limit.part(LAST_CHANCE_MS)
+    const mayConfirm = ({ member, hasLeft }: Peer): boolean =>
+      hasLeft
+        ? !handover.hasAnswered(member) &&
+          !handover.hasFailed(member) &&
+          this.#store.link.peers!.connectionId(member) !== undefined
+        : handover.hasFailed(member)
+    while (limit.atMost(POLL_MS) > 0 && !this.#store.closing.aborted) {
+      const chances = this.#expected.listed().filter(mayConfirm)
+      if (chances.length === 0 || this.#safety.unconfirmedKeys(handover).length === 0) return
+      for (const { member, hasLeft } of chances) if (hasLeft) handover.askLeaving(member)
+      await pause(limit.timers, POLL_MS, limit.signal)
+      if (chances.some(({ hasLeft }) => !hasLeft)) await handover.wait()
+    }
+  }
+
+  #gatherFacts(isHeld: boolean): LeaveFacts {
+    const { isSaved, isAttached, link } = this.#store
+    const { writes } = link
+    // Peers have rejected such a member, whatever it has learned of them.
+    const isNameInUse = this.#isNameInUse && isAttached
+    const unconfirmedKeys = isNameInUse
+      ? writes.keysAfter(0)
+      : isAttached || isSaved
+        ? this.#safety.unconfirmedKeys(this.#handover)
+        : []
     return {
       isSaved,
-      isNameInUse: isNameInUse && isAttached,
-      isUnjoined: this.#expected.isUnjoined && isAttached,
-      hasUnconfirmedWrite: this.#unheldKeys().some(isUnconfirmed) || (isSaved && link.hasUnsentWrite),
-      isWriteAwaited: this.#haveExited(lacking, false) !== true,
-      isHeld: lacking.length === 0 && (handover === undefined || handover.isHeld || handover.wasHeld),
-      peers: this.#peers().map(({ member }) => member),
+      isNameInUse,
+      isUnjoinedJob: this.#expected.isUnjoinedJob,
+      unconfirmedKeys,
+      unmergedKeys: unconfirmedKeys.length > 0 ? writes.unmergedKeys() : [],
+      ineffectiveKeys: isAttached ? writes.ineffectiveKeys() : [],
+      hasLocalWrite: writes.hasLocalWrite,
+      isHeld,
+      peers: this.#safety.peers(this.#handover),
     }
-  }
-
-  /** A member that has just exited is still listed, and only a running member can find out that it is dead. */
-  async #awaitVerdicts(limit: TimeLimit): Promise<void> {
-    for (let lacking = this.#lacking(); limit.atMost(POLL_MS) > 0; lacking = this.#lacking()) {
-      if (!lacking.some(({ member }) => this.#isLive(member)) || this.#haveExited(lacking, true) === false) return
-      await pause(limit.timers, POLL_MS, limit.signal)
-      // A member that accepts connections again, as after the restart of a proxy, can still take the store.
-      await this.#handover!.wait()
-    }
-  }
-
-  /** See {@link ExpectedMembers.haveExited}. A live member counts only if `mayBeLive`, and its sync has failed. */
-  #haveExited(peers: readonly Peer[], mayBeLive: boolean): boolean | undefined {
-    const isRunning = ({ member }: Peer): boolean =>
-      this.#isLive(member) && !(mayBeLive && this.#handover!.hasFailed(member))
-    return !peers.some(isRunning) && this.#expected.haveExited(peers)
-  }
-
-  #isLive(member: string): boolean {
-    const status = this.#memberlist.member(member)?.status
-    return status === 'alive' || status === 'suspect'
-  }
-
-  /** Returns the members that stay, or may still be running. */
-  #peers(): Peer[] {
-    const handover = this.#handover
-    if (handover === undefined) return []
-    const staying = handover
-      .staying()
-      .filter((member) => !handover.isConnectable(member) || !this.#expected.isReplaced(member))
-      .map((member) => {
-        const { address } = this.#memberlist.member(member)!
-        return { member, address, isHearsay: handover.runsHearsay(member) }
-      })
-    return [...staying, ...this.#expected.missing()]
-  }
-
-  /** Returns the peers for which an unheld write is meant. A saved write needs none. */
-  #lacking(): Peer[] {
-    const { link, isSaved, closing } = this.#store
-    const keys = isSaved || closing.aborted ? [] : this.#unheldKeys()
-    const isForGo = keys.some((key) => !link.isOnlyForHearsay(link.codecIdOf(key)))
-    return keys.length === 0 ? [] : this.#peers().filter(({ isHearsay }) => isHearsay || isForGo)
-  }
-
-  /** Returns the keys of the writes that no peer is known to have. */
-  #unheldKeys(): string[] {
-    const { link } = this.#store
-    const holders = this.#peers().map((peer) => ({ ...peer, count: link.log.countOf(peer.member) }))
-    holders.sort((a, b) => b.count - a.count)
-    const holds = ({ member, isHearsay, count }: (typeof holders)[number], key: string): boolean =>
-      count >= link.log.latestOf(key) &&
-      !this.#handover!.hasRejected(member, key) &&
-      (isHearsay || !link.isOnlyForHearsay(link.codecIdOf(key)))
-    return link.ownKeys().filter((key) => !holders.some((holder) => holds(holder, key)))
   }
 }

@@ -1,7 +1,9 @@
 /** The life cycle of a replicated store: attaching it, waiting for the seeds' state, and leaving the cluster. */
+
 import type { MemberEvent, Memberlist } from '@hearsay/membership'
 import {
   abortSignal,
+  advertises,
   assertOptions,
   type Checks,
   must,
@@ -12,6 +14,7 @@ import {
 import type { PublishedState } from '../published/published-state.ts'
 import { type Publishing, publishedState, publishingOf } from '../published/publishing.ts'
 import type { KvStore } from '../store/kv-store.ts'
+import type { Standing } from '../store/own-writes.ts'
 import type { Channel } from '../sync/channel.ts'
 import type { KvDelegate, KvPeers } from '../types/delegate.ts'
 import { KvError } from '../types/errors.ts'
@@ -21,6 +24,7 @@ import { ExpectedMembers } from './expected-members.ts'
 import type { StoreConnections, StoreMessaging } from './messaging-port.ts'
 import { isStorePair } from './shared-channel.ts'
 import { StoreLeave } from './store-leave.ts'
+import { WriteSafety } from './write-safety.ts'
 
 const POLL_MS = 10
 /** Maximum number of hearsay members that a new member asks for the types that its Go seed lacks. */
@@ -94,6 +98,7 @@ export class StoreReplication implements Replication {
   #connections: StoreConnections | undefined
   readonly #support: ReturnType<Memberlist['storeSupport']>
   readonly #expected: ExpectedMembers
+  readonly #safety: WriteSafety
   #isReady = false
   #fetching: Promise<void> | undefined
 
@@ -104,6 +109,7 @@ export class StoreReplication implements Replication {
     this.#support = memberlist.storeSupport()
     this.#delegate = store.delegate()
     this.#expected = new ExpectedMembers(memberlist, store.link)
+    this.#safety = new WriteSafety(store, memberlist, this.#expected)
     if (node?.replication !== 'none') this.#attach()
     store.useLimits(this.#support)
     store.member = this.#support.member
@@ -116,13 +122,16 @@ export class StoreReplication implements Replication {
     this.watchPublished = publishing.watchPublished
     const sends = (): boolean => store.link.maySend(register.codecId)
     this.methods = { ...publishing, kv: store, sends, isGossipOnly: node?.replication === 'gossip' }
-    const leave = new StoreLeave(store, memberlist, this.#expected)
+    const leave = new StoreLeave(store, memberlist, this.#expected, this.#safety)
     memberlist.parts.store = {
       api: store,
       methods: this.methods,
       flushTimeoutMs,
       get isMergingState() {
         return store.isMergingState
+      },
+      get capabilities() {
+        return store.isSaved && node?.replication !== 'none' ? (['savesStore'] as const) : []
       },
       get files() {
         return store.files
@@ -138,7 +147,7 @@ export class StoreReplication implements Replication {
         leave.startHandover(limit.part(flushTimeoutMs || Number.POSITIVE_INFINITY), isNameInUse),
       awaitHandover: () => leave.awaitHandover(),
       finishHandover: () => leave.finishHandover(),
-      close: () => store.close(),
+      close: () => leave.close(),
       closeFiles: () => leave.closeFiles(),
     }
   }
@@ -156,7 +165,8 @@ export class StoreReplication implements Replication {
       },
     })
     memberlist.on('member', (event) => this.#memberChanged(delegate, event))
-    store.link.propagations.expectsOthers = (isOnlyForHearsay) => this.#expected.expectsOthers(isOnlyForHearsay)
+    store.link.propagations.withoutHolder = this.#safety
+    store.link.writes.standing = () => this.#standing
   }
 
   #connect(): void {
@@ -225,11 +235,19 @@ export class StoreReplication implements Replication {
     delegate.peersChanged()
     const { departures, filter } = this.#store.link
     const startMs = startedAtMs(member.incarnation)
-    departures.memberChanged(type, member.name, member.address, startMs)
+    departures.memberChanged(type, member.name, member.address, startMs, advertises(member, 'savesStore'))
     this.#expected.memberChanged(event)
     if (type !== 'join') return
+    this.#safety.refusals.forget(member.address)
     if (filter && this.#isReady && startMs !== undefined) void this.#fetchAllTypes()
     this.#store.peerStarted(startMs ?? Number.POSITIVE_INFINITY)
+  }
+
+  get #standing(): Standing {
+    const { phase, isStarting } = this.#settings.memberlist
+    if (isStarting) return 'starting'
+    if (phase === 'new') return 'new'
+    return this.#expected.isUnjoinedJob ? 'unjoined-job' : 'settled'
   }
 
   get #isClosed(): boolean {

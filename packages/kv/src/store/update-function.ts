@@ -59,6 +59,7 @@ function checked(attempt: Attempt, argument: unknown, output: unknown): unknown 
       "discarded the result of set, add, delete or clear. Values are immutable: return the result, as in (map) => map.set('a', 1).set('b', 2).",
     )
   const state = draft?.state ?? output
+  call.isReplacement = !draft?.isOfArgument
   if (draft?.isOfArgument && draft.isEdit && draft.call !== call)
     throw rejection(key, `returned an edit from another call. ${EDIT_THE_ARGUMENT}`)
   if (!(draft?.isOfArgument && draft.call === call) && removesLaterWrites(attempt, state))

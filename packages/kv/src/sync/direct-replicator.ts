@@ -117,7 +117,7 @@ export class DirectReplicator {
       ...options,
       links: this.links,
       receiptOffset,
-      scheduleAntiEntropy: () => this.#comparisonDriver.input({ kind: 'learned' }),
+      scheduleAntiEntropy: () => this.compareSoon(),
     })
   }
 
@@ -129,6 +129,11 @@ export class DirectReplicator {
     void isSaved.then((saved) => {
       if (saved) for (const member of members) this.#post(member, SAVED_NOTICE)
     })
+  }
+
+  /** Starts anti-entropy soon, because this store has data that no batch carries. */
+  compareSoon(): void {
+    this.#comparisonDriver.input({ kind: 'learned' })
   }
 
   /** Fetches the values that this store has rejected, or has expired too early, because of its clock. */

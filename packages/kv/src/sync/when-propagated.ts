@@ -37,6 +37,20 @@ const MAX_ASKED_PEERS = 64
  */
 const MAX_ANSWER_ROUNDS = 8
 
+/** Number of rounds (1 s) without any confirmation after which the ports of members that are still listed are tried. */
+const ROUNDS_BEFORE_DIALLING = 4
+
+/** Decides what becomes of a wait that no member has confirmed. */
+export interface WithoutHolder {
+  /**
+   * Returns whether a member that is meant to have the value may yet confirm it (`possible`), all such members refuse
+   * connections, or there is none. Listed members count as possible unless `mayDialListed`.
+   */
+  confirmation(isOnlyForHearsay: boolean, mayDialListed: boolean): 'possible' | 'refused' | 'needless'
+  /** Saves the store, and resolves with whether that has succeeded. Returns `undefined` if the value needs no save. */
+  save(value: Wanted): Promise<boolean> | undefined
+}
+
 /** Options of `KvStore.whenPropagated`. */
 export interface PropagationOptions {
   /**
@@ -46,8 +60,8 @@ export interface PropagationOptions {
   readonly fraction?: number | undefined
   /**
    * The minimum number of other members that must confirm the value, in addition to `fraction`. With fewer members, the
-   * call waits for more to join, so pass a `signal`. Default: 1 while this member has not reached its seeds or is
-   * cut off, otherwise 0.
+   * call waits for more to join, so pass a `signal`. Default: 1 if another member is meant to have this
+   * member's writes, otherwise 0.
    */
   readonly minMembers?: number | undefined
   /** Wait only for this delta: the `change` returned by an update. Default: the whole current value. */
@@ -79,9 +93,11 @@ interface Wait {
    */
   readonly retryAtRound: Map<string, number>
   rounds: number
+  /** Whether a save will settle the wait. */
+  isSaving: boolean
   readonly resolve: (reached: Propagation) => void
-  /** Rejects the wait with an error that reports the progress so far. */
-  readonly abort: (cause: unknown) => void
+  /** Rejects the wait with an error that reports the progress so far, and the reason if there is one. */
+  readonly abort: (cause: unknown, reason?: string) => void
 }
 
 /** The last request for a member's full state. */
@@ -115,8 +131,8 @@ export class Propagations {
   /** Set if the store has connections. `sync` resolves with the keys that the member has rejected. */
   peers: { isConnectable(member: string): boolean; sync(member: string, value: Wanted): Promise<string[]> } | undefined
 
-  /** Whether other members are meant to have this member's writes, even if none is listed. */
-  expectsOthers: (isOnlyForHearsay: boolean) => boolean = () => false
+  /** Set by `replicate`. */
+  withoutHolder: WithoutHolder | undefined
 
   constructor(system: KvSystem, remedies: Remedies, isOnlyForHearsay: (codecId: string) => boolean) {
     this.#isOnlyForHearsay = isOnlyForHearsay
@@ -175,18 +191,19 @@ export class Propagations {
         received: new Map(),
         retryAtRound: new Map(),
         rounds: 0,
+        isSaving: false,
         resolve: (reached) => {
           end()
           resolve(reached)
         },
-        abort: (cause) => {
+        abort: (cause, reason) => {
           end()
           const reached = this.#reached(wait)
           const { proven, unproven } = reached
           const isCutOff = minMembers === undefined && proven.length + unproven.length === 0
           const cutOff = isCutOff ? ': this member has not reached its seeds, or is cut off' : ''
           const minimum = proven.length < (minMembers ?? 0) ? `, and minMembers is ${minMembers}` : cutOff
-          const counts = `${proven.length} of ${proven.length + unproven.length} members${minimum}`
+          const counts = `${proven.length} of ${proven.length + unproven.length} members${reason === undefined ? minimum : `: ${reason}`}`
           reject(
             new KvError(
               'NOT_PROPAGATED',
@@ -200,7 +217,7 @@ export class Propagations {
       this.#waits.add(wait)
       this.#waitsByKey.set(wanted.key, ofKey.add(wait))
       if (signal?.aborted) wait.abort(signal.reason)
-      else if (!this.#isEnough(wait)) {
+      else if (!this.#settle(wait)) {
         this.#requestConfirmations(wait)
         this.#arm()
       }
@@ -288,6 +305,38 @@ export class Propagations {
     return { proven: names.filter(isProven), unproven: names.filter((name) => !isProven(name)) }
   }
 
+  /** Settles a wait, and returns true, if enough members have confirmed, or none has and none will. */
+  #settle(wait: Wait): boolean {
+    if (this.#isEnough(wait)) return true
+    const isListing = (this.host?.memberCount() ?? 1) > 1
+    const mayDialListed = wait.rounds >= ROUNDS_BEFORE_DIALLING
+    // The first test saves the scan of a large cluster's members for each wait.
+    if ((isListing && !mayDialListed && !wait.isOnlyForHearsay) || wait.minMembers !== undefined || wait.isSaving)
+      return false
+    const reached = this.#reached(wait)
+    if (reached.proven.length > 0) return false
+    const confirmation = this.withoutHolder?.confirmation(wait.isOnlyForHearsay, mayDialListed) ?? 'needless'
+    if (confirmation === 'possible' || (confirmation === 'needless' && reached.unproven.length > 0)) return false
+    const saving = this.withoutHolder?.save(wait.wanted)
+    wait.isSaving = saving !== undefined
+    void saving?.then((isSaved) =>
+      isSaved
+        ? wait.resolve(reached)
+        : wait.abort(
+            undefined,
+            'nobody else has the value, and it could not be saved. Check that the dataDir is writable and has free space',
+          ),
+    )
+    if (saving) return false
+    if (confirmation === 'needless') wait.resolve(reached)
+    else
+      wait.abort(
+        undefined,
+        'every peer refuses connections, so only this member has the value. Retry when a peer is running',
+      )
+    return true
+  }
+
   /** Resolves a wait, and returns true, if enough of the current members have confirmed. */
   #isEnough(wait: Wait): boolean {
     // `proven` may include departed members, so its size is an upper bound. Checking it first usually avoids a scan of
@@ -297,7 +346,7 @@ export class Propagations {
     const reached = this.#reached(wait)
     const { proven, unproven } = reached
     if (isTooFew(proven.length, proven.length + unproven.length, wait)) return false
-    if (proven.length < (wait.minMembers ?? Number(this.expectsOthers(wait.isOnlyForHearsay)))) return false
+    if (proven.length < (wait.minMembers ?? 1)) return false
     wait.resolve(reached)
     return true
   }
@@ -311,9 +360,10 @@ export class Propagations {
     this.#round++
     const requesting: Wait[] = []
     for (const wait of [...this.#waits]) {
-      if (this.#isEnough(wait)) continue
+      wait.rounds++
+      if (this.#settle(wait)) continue
       this.#requestConfirmations(wait)
-      if (wait.exchange && ++wait.rounds > ROUNDS_BEFORE_REQUESTING) requesting.push(wait)
+      if (wait.exchange && wait.rounds > ROUNDS_BEFORE_REQUESTING) requesting.push(wait)
     }
     if (this.#round >= this.#nextRequestRound) this.#requestState(requesting)
     if (this.#waits.size > 0) this.#arm()

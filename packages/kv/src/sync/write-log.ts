@@ -1,5 +1,6 @@
-/** Numbers this member's writes, and records how far each other member is known to have them. */
+/** Numbers this member's writes, and records which of them other members have confirmed. */
 
+import { runsHearsay } from '@hearsay/runtime/internal'
 import { reserveOf } from '../replica/reserves.ts'
 import type { KvBroadcast } from '../types/delegate.ts'
 import { isPeriodic } from '../types/dskit-codecs.ts'
@@ -37,12 +38,16 @@ interface LoggedStore {
 
 export class WriteLog {
   // Invariants: `#bytes` is the size of the writes from `#start` on, and at most MAX_LOGGED_BYTES. At most half of
-  // `#writes` is discarded. No number in `#latest` or `#progress` exceeds `count`, and `#confirmed` and `removals` are
+  // `#writes` is discarded. No number in `#latest` or `#progress` exceeds `count`, and `#confirmed`, `#echoed` and `removals` are
   // subsets of `#latest`.
   /** The number of writes so far, which is also the number of the latest. */
   count = 0
   /** The number of local changes so far, including those that are not numbered. */
   editCount = 0
+  /** The number of the latest write that was in no batch. The delivery of a later batch says nothing about it. */
+  lastUnbatched = 0
+  /** The number up to which some member has confirmed each write, whatever has become of that member since. */
+  readonly reach = { anyMember: 0, hearsayMember: 0 }
   /** The keys that a write has left without a value. Unlike a value that has expired, that matters to other members. */
   readonly removals: Set<string> = new Set()
   readonly #store: LoggedStore
@@ -56,6 +61,8 @@ export class WriteLog {
   readonly #latest = new Map<string, number>()
   /** The keys whose latest write a member has confirmed apart from the other writes. */
   readonly #confirmed = new Set<string>()
+  /** The keys whose latest write was in the state of another member, which may be unknown. */
+  readonly #echoed = new Set<string>()
   /** For each member, the number up to which it has every write. A new incarnation may be a new process. */
   readonly #progress = new Map<string, { readonly incarnation: number | undefined; count: number }>()
 
@@ -73,10 +80,24 @@ export class WriteLog {
   add({ key, names, payload }: KvBroadcast, codecId: string, atMs: number, isRemoval = false): void {
     this.editCount++
     if (!isOrdered(codecId)) return
+    this.#number(key, isRemoval)
+    if (this.#keepsWrites) this.#keep({ key, names, payload, atMs })
+  }
+
+  /** Adds a write that has no broadcast, such as a restored value. Only a comparison can deliver it. */
+  addUnsent(key: string, isRemoval: boolean): void {
+    this.editCount++
+    this.#number(key, isRemoval)
+    this.lastUnbatched = this.count
+    this.#writes = []
+    this.#start = this.#bytes = 0
+  }
+
+  #number(key: string, isRemoval: boolean): void {
     this.#latest.set(key, ++this.count) // mutant: write-logged
     if (this.#confirmed.size > 0) this.#confirmed.delete(key)
+    if (this.#echoed.size > 0) this.#echoed.delete(key)
     if (isRemoval) this.removals.add(key)
-    if (this.#keepsWrites) this.#keep({ key, names, payload, atMs })
     if (this.#latest.size > this.#store.size + 2 * MAX_PURGED_WRITES) this.#forgetPurgedKeys()
   }
 
@@ -95,6 +116,10 @@ export class WriteLog {
 
   /** Records that a member has received the writes after the first `from`, up to the number `to`. */
   delivered(member: string, from: number, to: number): void {
+    const { reach } = this
+    if (from <= reach.anyMember) reach.anyMember = Math.max(reach.anyMember, to)
+    if (from <= reach.hearsayMember && runsHearsay(this.#incarnationOf(member) ?? 0))
+      reach.hearsayMember = Math.max(reach.hearsayMember, to)
     const known = this.countOf(member)
     if (known < from || known >= to) return
     this.#progress.delete(member)
@@ -107,9 +132,28 @@ export class WriteLog {
     if ((this.#latest.get(key) ?? Number.POSITIVE_INFINITY) <= count) this.#confirmed.add(key)
   }
 
-  /** Returns the written keys that {@link confirmed} has not covered. */
-  unconfirmedKeys(): string[] {
-    return [...this.#latest.keys()].filter((key) => !this.#confirmed.has(key))
+  /** Whether a member's state could confirm a write to this key that nothing else has confirmed. */
+  awaitsEcho(key: string): boolean {
+    return this.reach.hearsayMember < this.latestOf(key) && !this.#echoed.has(key)
+  }
+
+  /** Records that another member has sent a key's value as it is now. */
+  echoed(key: string): void {
+    this.#echoed.add(key)
+  }
+
+  isEchoed(key: string): boolean {
+    return this.#echoed.has(key)
+  }
+
+  /** Makes the echoes so far count like {@link confirmed}, because a member has saved its state. */
+  keepEchoes(): void {
+    for (const key of this.#echoed) this.#confirmed.add(key)
+  }
+
+  /** Whether {@link confirmed} has covered the latest write to a key. */
+  isConfirmed(key: string): boolean {
+    return this.#confirmed.has(key)
   }
 
   /** Returns the number of the latest write to a key. */
@@ -140,6 +184,6 @@ export class WriteLog {
   #forgetPurgedKeys(): void {
     for (const [key, latest] of this.#latest)
       if (latest <= this.count - MAX_PURGED_WRITES && this.#store.entry(key) === undefined)
-        for (const table of [this.#latest, this.#confirmed, this.removals]) table.delete(key)
+        for (const table of [this.#latest, this.#confirmed, this.#echoed, this.removals]) table.delete(key)
   }
 }

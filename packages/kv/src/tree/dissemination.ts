@@ -55,7 +55,11 @@ export interface DisseminationOptions {
   readonly host: KvHost
   readonly system: KvSystem
   readonly links: PeerLinks
-  readonly log: { readonly count: number; delivered(member: string, from: number, to: number): void }
+  readonly log: {
+    readonly count: number
+    lastUnbatched: number
+    delivered(member: string, from: number, to: number): void
+  }
   readonly receiptOffset: number
   /** Whether this member may send pairs of a codec. */
   readonly maySend: (codecId: string) => boolean
@@ -95,8 +99,6 @@ export class Dissemination {
   #largeRepairEndsAt = Number.NEGATIVE_INFINITY
   #cancelFlush: Disarm | undefined
   #isClosed = false
-  /** The number of the latest write that was in no batch. The delivery of a later batch says nothing about it. */
-  #oversizedWrite = 0
   /** Whether a value is too large for a direct message, and the host has no channels to carry it in fragments. */
   needsFullStates = false
 
@@ -155,7 +157,7 @@ export class Dissemination {
   #sendOversized(change: KvBroadcast, source: ChangeSource): void {
     const { gossip, scheduleAntiEntropy, syncKey, log } = this.#options
     if (source === 'local') {
-      this.#oversizedWrite = log.count
+      log.lastUnbatched = log.count
       for (const member of this.#links.overlay.peerNames()) syncKey(member, change.key)
     } else scheduleAntiEntropy()
     if (this.needsFullStates || this.#links.hasGossipOnlyMember) gossip(change)
@@ -341,7 +343,7 @@ export class Dissemination {
     for (const { changes, pairs, positions } of packBatches(outgoing, system.wallNow())) {
       const before = this.#batchedCount
       this.#inFlight.add(before)
-      const [from, to] = [Math.max(this.#batchedWrites, this.#oversizedWrite), changes.at(-1)!.writeCount]
+      const [from, to] = [Math.max(this.#batchedWrites, log.lastUnbatched), changes.at(-1)!.writeCount]
       this.#batchedWrites = to
       this.#batchedCount += changes.length
       const requests = changes.map((each) => each.requests)

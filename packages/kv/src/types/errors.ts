@@ -51,16 +51,21 @@ export type KvErrorCode =
    */
   | 'STORE_FULL'
   /**
-   * The wait for propagation was aborted. The change keeps replicating, and `reached` lists the members that have
-   * it. Fix: wait longer, or for fewer members.
+   * The wait for propagation was aborted, or nobody has the change and every peer refuses connections. The change keeps
+   * replicating, and `reached` lists the members that have it. Fix: wait longer, or for fewer members; check the peers.
    */
   | 'NOT_PROPAGATED'
   /**
-   * The member has left, but its writes are neither saved nor confirmed by another member, so they may be lost. The
+   * The member has left or its `DataDir` has closed, but its writes are neither saved nor confirmed by another member, so they may be lost. The
    * message says why. Fix: repeat the writes on a member that has joined; check the seeds, the label and the keys;
    * allow `leave()` more time; or use a `dataDir` that is writable and has free space.
    */
   | 'WRITES_UNCONFIRMED'
+  /**
+   * `snapshot()` was called on a member that has not received the store from its seeds. Fix: check the seeds and set
+   * `requireJoin`, or pass `{ local: true }` to get only what this member has.
+   */
+  | 'NOT_JOINED'
   /**
    * The store is not attached to a membership layer that lists the members. Fix: call `replicate` and start the
    * `Memberlist`, or enable `kvTraffic` of `createNode`.

@@ -12,6 +12,8 @@ export interface StoreFiles {
   problems(): readonly { readonly code: ProblemFields['code']; readonly message: string }[]
   /** Makes the final save, and resolves with the cause if a write is in no save. */
   close(): Promise<Error | undefined>
+  /** Closes the files of a store that is not replicated. Rejects with WRITES_UNCONFIRMED if a write is in no save. */
+  dispose(): Promise<void>
 }
 
 /** The settings of a store's member that say which cluster its files belong to. */

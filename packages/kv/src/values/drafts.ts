@@ -46,6 +46,10 @@ export class UpdateCall {
   doubts: Map<string, FoundEntry | undefined> | undefined
   /** Whether the function has found that there are no entries at all. */
   hasFoundEmpty = false
+  /** The names that the function has tried to remove but not found, or `all` if it has cleared an empty value. */
+  missed: string[] | 'all' | undefined
+  /** Whether the function has returned a value that does not derive from its argument. */
+  isReplacement = false
 
   constructor(argument: Draftable | undefined, newcomer: Newcomer | undefined) {
     this.argument = argument
@@ -131,6 +135,16 @@ export function editResult<State extends Draftable>(from: State, result: State):
   const draft = draftOf(from)
   const call = draft && !draft.call.isFinished ? draft.call : running
   return call ? createDraft(call, result, draft?.isOfArgument ?? false, true) : result
+}
+
+/** Records that the removal of a name, or of everything, has found nothing in `state`. Returns `state`. */
+export function foundNothing<State>(state: State, name?: string): State {
+  const call = draftOf(state)?.call
+  if (call === undefined || call.missed === 'all') return state
+  if (name === undefined) call.missed = 'all'
+  else if (call.missed) call.missed.push(name)
+  else call.missed = [name]
+  return state
 }
 
 /** The body of a setter. Without one, JavaScript would ignore the assignment outside strict mode. */

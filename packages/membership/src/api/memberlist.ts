@@ -2,7 +2,7 @@
  * `Memberlist`, the local cluster member: runs the state machine and connects it to the network and the application.
  */
 
-import { droppable, hasMethods, pause, uuid } from '@hearsay/runtime/internal'
+import { advertisedVersion, droppable, hasMethods, pause, uuid } from '@hearsay/runtime/internal'
 import type { Listening, PortRange } from '@hearsay/transport'
 import { type Encryption, type Keyring, parseAddress } from '@hearsay/wire'
 import { MAX_STREAM_USER_BYTES, mappedIp } from '@hearsay/wire/internal'
@@ -922,7 +922,8 @@ export class Memberlist {
     const { delegates } = this.#listeners
     const { ip, port } = parseAddress(listening.advertised)!
     const budgetBytes = transport.packetBudgetBytes
-    const delegateMax = versions.delegateMax || (this.parts.rings?.delegateMax ?? 0)
+    const capabilities = [this.parts.store, this.parts.rings].flatMap((part) => part?.capabilities ?? [])
+    const delegateMax = versions.delegateMax || advertisedVersion(capabilities)
     return new Machine({
       self: { name, address: mapsAddress ? mappedIp(ip) : ip, port, meta, versions: { ...versions, delegateMax } },
       bindPort: parseAddress(listening.bound)!.port,

@@ -71,7 +71,7 @@ export class Shutdown implements MemberShutdown {
 
   /** The caller has validated the options. */
   leave(options: WaitOptions): Promise<void> {
-    this.#leaving ??= this.#closing ?? this.#leave(options)
+    this.#leaving ??= this.#closing?.finally(() => this.#throwLoss()) ?? this.#leave(options)
     return this.#memberlist.parts.messaging?.follow(this.#leaving) ?? this.#leaving
   }
 
@@ -113,8 +113,14 @@ export class Shutdown implements MemberShutdown {
     // A `close()` interrupts the leave on purpose, so the steps that it has failed are no error.
     const failures = this.#closing ? [] : [...this.#failures]
     await this.close().catch((error: unknown) => failures.unshift(error))
+    this.#throwLoss()
+    if (failures.length > 0) throw failures[0]
+  }
+
+  /** A `close()` confirms no write, so a leave reports a loss also if it follows one or is interrupted by one. */
+  #throwLoss(): void {
     const loss = this.#failures.find(isLoss)
-    if (loss || failures.length > 0) throw loss ?? failures[0]
+    if (loss) throw loss
   }
 
   /** A step that fails does not stop the others. */

@@ -2,7 +2,7 @@
  * The parts that are built on a memberlist. Each fills its slot when it is created, and finds the others there when
  * the member starts, so neither the order of creation nor an omitted argument changes what a member does.
  */
-import type { TimeLimit } from '@hearsay/runtime/internal'
+import type { Capability, TimeLimit } from '@hearsay/runtime/internal'
 import type { IncarnationStore } from './incarnation-store.ts'
 import type { MemberProblem } from './problems.ts'
 
@@ -28,6 +28,8 @@ interface Part {
   readonly api: object
   /** What the part adds to a node, under the names that it has there. */
   readonly methods: object
+  /** What the member advertises for this part, unless the application has a delegate protocol of its own. */
+  readonly capabilities?: readonly Capability[]
 }
 
 interface MeasuredPart extends Part {
@@ -36,8 +38,6 @@ interface MeasuredPart extends Part {
 }
 
 export interface RingsPart extends Part {
-  /** The highest delegate protocol to advertise, unless the application has a delegate protocol of its own. */
-  readonly delegateMax: number | undefined
   /** Connects to the other parts, before the member listens. */
   connect(): void
 }
@@ -85,6 +85,6 @@ export interface StorePart extends MeasuredPart {
   /** Rejects further writes, and delivers the last ones. */
   finishHandover(): Promise<void>
   close(): void
-  /** Saves and unlocks the files. After a handover, throws WRITES_UNCONFIRMED if the writes end with this member. */
+  /** Saves and unlocks the files. Throws WRITES_UNCONFIRMED if writes end with this member. */
   closeFiles(): Promise<void>
 }

@@ -1,5 +1,6 @@
 /** The rings of one member: their defaults, their link to membership, and the routing of their requests. */
 
+import type { Capability } from '@hearsay/runtime/internal'
 import {
   assertOptions,
   type Checks,
@@ -22,12 +23,7 @@ import { FORGET_AFTER_TIMEOUTS } from '../instances/stated-settings.ts'
 import { withoutWildcard } from '../instances/wildcard.ts'
 import type { InstanceView } from '../lookup/instance-view.ts'
 import { DEFAULT_HEARTBEAT_TIMEOUT_MS } from '../lookup/view-options.ts'
-import {
-  IMPLIES_HEARTBEATS,
-  type MemberDeathWatch,
-  type WatchDeathsOptions,
-  watchDeaths,
-} from '../members/watch-deaths.ts'
+import { type MemberDeathWatch, type WatchDeathsOptions, watchDeaths } from '../members/watch-deaths.ts'
 import { replicaDesc } from '../mimir/ha-tracker.ts'
 import type { AskInstance } from '../options/ask-instance.ts'
 import {
@@ -96,7 +92,7 @@ interface MemberSupport
 interface RingsPart {
   readonly api: object
   readonly methods: object
-  readonly delegateMax: number | undefined
+  readonly capabilities?: readonly Capability[]
   connect(): void
 }
 
@@ -228,7 +224,7 @@ export class MemberRings {
       api: this,
       methods: this.methods,
       // A dskit program may join over its transport at any time, and would read old heartbeats until new ones arrive.
-      delegateMax: writesMarks && !support.isDskitTransport ? IMPLIES_HEARTBEATS : undefined,
+      capabilities: writesMarks && !support.isDskitTransport ? ['impliesHeartbeats'] : [],
       connect: () => this.#connect(createReader),
     }
   }

@@ -1,5 +1,6 @@
 /** Connects rings to membership, so that a dead member's keys move before its heartbeat times out. */
 import {
+  advertises,
   assertOptions,
   type Checks,
   checkedLater,
@@ -119,13 +120,7 @@ export const silencesFor = (store: RingStore): MemberSilences | undefined => sil
 /** Only with a timeout of this many probe intervals is a crashed member suspected within a heartbeat period. */
 const MIN_PROBES_PER_TIMEOUT = 60
 
-/**
- * The highest delegate protocol that a member advertises if its rings take the status of members in place of paused
- * heartbeats. It is "h" in ASCII, and far from the versions of other programs.
- */
-export const IMPLIES_HEARTBEATS = 0x68
-
-const needsHeartbeats = ({ versions }: MemberEvent['member']): boolean => versions?.delegateMax !== IMPLIES_HEARTBEATS
+const needsHeartbeats = (member: MemberEvent['member']): boolean => !advertises(member, 'impliesHeartbeats')
 
 /**
  * Follows a memberlist, so that rings skip an instance as soon as its member is declared dead or leaves. Create one

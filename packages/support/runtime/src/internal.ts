@@ -33,6 +33,7 @@ export { type DeadlineInput, Driver, type StateMachine } from './machines/driver
 export * from './machines/identifiers.ts'
 export * from './machines/invariant.ts'
 export type * from './member/activity.ts'
+export * from './member/capabilities.ts'
 export { asNode } from './member/composed-member.ts'
 export * from './member/incarnations.ts'
 export * from './member/member-names.ts'

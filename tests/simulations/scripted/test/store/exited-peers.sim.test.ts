@@ -1,11 +1,10 @@
-// Goal: a peer that has visibly exited is not waited for, while a silent peer is, and so is the cluster of a job.
+// Goal: a peer that has exited confirms nothing, but is not waited for, while a silent peer is.
 // Method: whole nodes on virtual time. A crashed process closes its connections, and its host refuses new ones.
 import { defineKey, lastWriterMap, type NodeOptions, register } from '@hearsay/node'
 import { Cluster, type Member } from '@hearsay/test-kit/simulation/cluster.ts'
 import { losesWrites } from '@hearsay/test-kit/simulation/leaving.ts'
 import { describe, expect, it } from 'vitest'
 
-const WARNING = 'HEARSAY_STORE_NOT_TRANSFERRED'
 const key = defineKey<number>('key')
 
 describe.each(['direct', 'gossip'] as const)('with %s replication', (replication) => {
@@ -20,35 +19,57 @@ describe.each(['direct', 'gossip'] as const)('with %s replication', (replication
       cluster.until(() => node.member(name)?.status === 'dead', 60_000)
     const write = ({ node }: Member) => cluster.finish(node.kv.key(key).set(1))
     const leave = ({ node }: Member) => cluster.finish(losesWrites(node.leave()))
-    const isPropagatedWithin = async ({ node }: Member, ms: number): Promise<boolean> => {
-      let isPropagated = false
+    /** Returns `true`, the code of the error, or `false` if the wait has not ended. */
+    const isPropagatedWithin = async ({ node }: Member, ms: number): Promise<boolean | string> => {
+      let outcome: boolean | string = false
       node.kv.whenPropagated('key').then(
-        () => (isPropagated = true),
-        () => {},
+        () => (outcome = true),
+        ({ code }) => (outcome = code),
       )
       await cluster.wait(ms)
-      return isPropagated
+      return outcome
     }
     return { cluster, members: members as [Member, Member, Member], untilDead, write, leave, isPropagatedWithin }
   }
 
-  it.each([0, 120_000])('whenPropagated skips the only peer, which exits after %i idle ms', async (idleMs) => {
-    const { cluster, members, untilDead, write, isPropagatedWithin } = await start('b')
-    const [a, b] = members
-    await cluster.wait(idleMs)
-    b.process.crash()
-    await untilDead(a, 'b')
-    await write(a)
-    expect(await isPropagatedWithin(a, 300)).toBe(true)
-  })
+  it.each([0, 120_000])(
+    'whenPropagated rejects at once if the only peer has exited after %i idle ms',
+    async (idleMs) => {
+      const { cluster, members, untilDead, write, isPropagatedWithin } = await start('b')
+      const [a, b] = members
+      await cluster.wait(idleMs)
+      b.process.crash()
+      await untilDead(a, 'b')
+      await write(a)
+      expect(await isPropagatedWithin(a, 300)).toBe('NOT_PROPAGATED')
+    },
+  )
 
-  it.each(['before', 'after'])('a leave %s the only peer is declared dead resolves, and warns', async (order) => {
+  it.each(['before', 'after'])('a leave %s the only peer is declared dead rejects', async (order) => {
     const { members, untilDead, write, leave } = await start('b')
     const [a, b] = members
     b.process.crash()
     if (order === 'after') await untilDead(a, 'b')
     await write(a)
-    expect([await leave(a), a.warnings.includes(WARNING)]).toEqual([false, true])
+    expect(await leave(a)).toBe(true)
+  })
+
+  it('whenPropagated rejects within two seconds if the only peer has exited, and is still listed', async () => {
+    const { members, write, isPropagatedWithin } = await start('b')
+    members[1].process.crash()
+    await write(members[0])
+    expect(await isPropagatedWithin(members[0], 2000)).toBe('NOT_PROPAGATED')
+  })
+
+  it('the sole survivor of a crash leaves quietly if the crashed peer had confirmed its writes', async () => {
+    const { cluster, members, untilDead, write, leave } = await start('b')
+    const [a, b] = members
+    await write(a)
+    // Without connections, it takes a push/pull to confirm a write.
+    await cluster.wait(replication === 'direct' ? 100 : 65_000)
+    b.process.crash()
+    await untilDead(a, 'b')
+    expect(await leave(a)).toBe(false)
   })
 
   it.each([0, 100, 5000])('no leave of a full stop rejects after an exit, with %i ms between them', async (gapMs) => {
@@ -62,7 +83,7 @@ describe.each(['direct', 'gossip'] as const)('with %s replication', (replication
     expect(await cluster.finish(Promise.all([first, losesWrites(b.node.leave())]))).toEqual([false, false])
   })
 
-  it('skips a peer that exits after it was silent', async () => {
+  it('stops waiting for a peer that exits after it was silent', async () => {
     const { cluster, members, untilDead, write, isPropagatedWithin } = await start('b')
     const [a, b] = members
     cluster.isolate(a, [b])
@@ -71,27 +92,27 @@ describe.each(['direct', 'gossip'] as const)('with %s replication', (replication
     expect(await isPropagatedWithin(a, 10_000)).toBe(false)
     b.process.crash()
     cluster.network.heal()
-    expect(await isPropagatedWithin(a, 6000)).toBe(true)
+    expect(await isPropagatedWithin(a, 6000)).toBe('NOT_PROPAGATED')
   })
 
-  it('a job waits for its exited server although another job has left since', async () => {
+  it('a job whose server has exited is told so, although another job has left since', async () => {
     const { members, untilDead, write, leave, isPropagatedWithin } = await start('job', 'idle')
     const [a, job, idle] = members
     a.process.crash()
     await untilDead(job, 'a')
     await leave(idle)
     await write(job)
-    expect([await isPropagatedWithin(job, 60_000), await leave(job)]).toEqual([false, true])
+    expect([await isPropagatedWithin(job, 300), await leave(job)]).toEqual(['NOT_PROPAGATED', true])
   })
 
-  it('a job whose server has exited rejects its leave, although another job leaves with it', async () => {
-    const { cluster, members, untilDead, write } = await start('job', 'idle')
+  it('a write that another job has confirmed is safe, and the last member to leave warns', async () => {
+    const { members, untilDead, write, leave } = await start('job', 'idle')
     const [a, job, idle] = members
     a.process.crash()
-    await untilDead(job, 'a')
+    for (const member of [job, idle]) await untilDead(member, 'a')
     await write(job)
-    const leaves = [idle, job].map(({ node }) => losesWrites(node.leave()))
-    expect(await cluster.finish(Promise.all(leaves))).toEqual([false, true])
+    expect([await leave(job), await leave(idle)]).toEqual([false, false])
+    expect(idle.warnings).toContain('HEARSAY_STORE_NOT_TRANSFERRED')
   })
 
   it.each([0, 100])(
@@ -119,13 +140,13 @@ describe.each(['direct', 'gossip'] as const)('with %s replication', (replication
     expect([await isPropagatedWithin(a, 60_000), await leave(a)]).toEqual([false, true])
   })
 
-  it('a job waits although its only peer has exited, and its leave rejects', async () => {
+  it('both calls of a job reject if its only peer has exited', async () => {
     const { members, untilDead, write, leave, isPropagatedWithin } = await start('job')
     const [a, job] = members
     a.process.crash()
     await untilDead(job, 'a')
     await write(job)
-    expect([await isPropagatedWithin(job, 60_000), await leave(job)]).toEqual([false, true])
+    expect([await isPropagatedWithin(job, 300), await leave(job)]).toEqual(['NOT_PROPAGATED', true])
   })
 })
 

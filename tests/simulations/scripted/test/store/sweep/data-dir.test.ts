@@ -50,6 +50,7 @@ it.each<[(keyof typeof steps)[], string | undefined]>([
         .then(() => writeBaseline(first.kv))
         .then(() => first.dataDir.close()),
     )
+    await simulation.wait(10)
     const writer = create(host)
     try {
       for (const step of names)

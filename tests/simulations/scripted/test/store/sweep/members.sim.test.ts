@@ -34,13 +34,19 @@ async function run(kind: Kind, state: State, write: Write, ending: Ending) {
     code = Object(error).code
     if (!REPORTS.includes(code!)) throw error
   }
-  return { code, isKept: code === undefined && (await scene.survivors(writer)).some(write.isIn) }
+  return {
+    code,
+    isKept:
+      code === undefined && (await scene.survivors(writer)).some((kv) => write.isIn(kv, ending === 'whenPropagated')),
+  }
 }
 
-/** Whether a correct program has to expect an error, whatever the state. */
-function mayFail(name: string, ending: Ending): boolean {
+/** Whether the write cannot reach the others, so that an error is right even in a state that expects none. */
+function mayFail(name: string, state: State, ending: Ending): boolean {
   // Neither a hint nor a value of an undeclared type is a key, and a quiesced store sends nothing.
   if (ending === 'whenPropagated') return /old custom|undeclared|quiesce/.test(name)
+  // A hint is held back for a minute, and the peers of such a state leave sooner.
+  if (name.includes('old custom') && state.after) return true
   return WRITES[name]!.isImpossible === true || name.includes('quiesce')
 }
 
@@ -65,7 +71,7 @@ describe.each(KINDS)('%s that writes', (kind) => {
     for (const name of writesOf(kind, state, ending)) {
       const { code, isKept } = await run(kind, state, WRITES[name]!, ending)
       if (code === undefined && !isKept && expects !== 'quiet') faults.push(`${name}: lost without an error`)
-      if (code !== undefined && expects !== 'kept or reported' && !mayFail(name, ending))
+      if (code !== undefined && expects !== 'kept or reported' && !mayFail(name, state, ending))
         faults.push(`${name}: ${code}`)
     }
     expect(faults).toEqual([])

@@ -83,6 +83,8 @@ export class Scene extends Simulation {
   async found(name: string, settings?: Settings): Promise<Member> {
     const member = await this.start(name, settings)
     await this.finish(writeBaseline(member.kv))
+    // Later writes must have later timestamps.
+    await this.wait(10)
     return member
   }
 

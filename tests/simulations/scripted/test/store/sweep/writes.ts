@@ -1,15 +1,5 @@
 /** Every public way to change the store, with a test of whether a store shows its effect. */
-import {
-  counter,
-  decodeValue,
-  defineKey,
-  encodeValue,
-  KvStore,
-  type KvStoreOptions,
-  lastWriterMap,
-  orSet,
-  register,
-} from '@hearsay/kv'
+import { counter, decodeValue, defineKey, encodeValue, KvStore, lastWriterMap, orSet, register } from '@hearsay/kv'
 import type { ValueType } from '@hearsay/kv/contract'
 import { upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import type { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
@@ -54,7 +44,8 @@ export interface Write {
   /** Makes the input of `run`, before any member starts. */
   prepare?(simulation: Simulation): Promise<Uint8Array>
   run(kv: KvStore, backup: Uint8Array): unknown
-  isIn(kv: KvStore): boolean
+  /** With `isOnlyKey`, the rest of a backup need not be there. */
+  isIn(kv: KvStore, isOnlyKey?: boolean): boolean
   /** Whether no member can take it, so that even a healthy cluster has to report it. */
   readonly isImpossible?: boolean
 }
@@ -68,7 +59,7 @@ const backupOf =
   (fill: (kv: KvStore) => Promise<unknown>, ageMs = 0) =>
   async (simulation: Simulation) => {
     const { system } = simulation.hosts.named('backup').spawn().options
-    const kv = new KvStore({ system, types: [maximum, undeclared] } as KvStoreOptions)
+    const kv = new KvStore({ system, types: [maximum, undeclared] })
     await simulation.finish(fill(kv))
     const backup = kv.snapshot()
     kv.close()
@@ -81,7 +72,7 @@ const restore = (key: string, prepare: NonNullable<Write['prepare']>, keys = [ke
   key,
   prepare,
   run: (kv, backup) => kv.restore(backup),
-  isIn: (kv) => keys.every((name) => kv.keys(name).length > 0),
+  isIn: (kv, isOnlyKey) => (isOnlyKey ? [key] : keys).every((name) => kv.keys(name).length > 0),
 })
 
 const hasText = (kv: KvStore) => kv.key(text).get() === 'new'
@@ -100,7 +91,13 @@ const write = (calls: string[], key: string, run: Write['run'], isIn: Write['isI
 
 export const WRITES: Readonly<Record<string, Write>> = {
   'key.set': write(['TypedKey.set', 'Register.set'], 'text', (kv) => kv.key(text).set('new'), hasText),
-  'key.update': write(['TypedKey.update'], 'text', (kv) => kv.key(text).update(() => 'new'), hasText),
+  // An existing key would keep its value, because a member that lacks the store creates only a provisional one.
+  'key.update': write(
+    ['TypedKey.update'],
+    'fresh',
+    (kv) => kv.key(defineKey('fresh')).update(() => 1),
+    (kv) => kv.keys('fresh').length > 0,
+  ),
   'key.delete': write(['TypedKey.delete'], 'text', (kv) => kv.key(text).delete(), lacksText),
   'kv.delete': write(['KvStore.delete'], 'text', (kv) => kv.delete('text'), lacksText),
   'register.clear': write(

@@ -1,0 +1,89 @@
+/**
+ * The rule for this member's writes, which `leave()` and `whenPropagated` share. A write is safe once another member
+ * has confirmed it, or a save that includes it has succeeded. An unsafe write is an error unless nobody was meant to
+ * have it.
+ */
+import type { Memberlist } from '@hearsay/membership'
+import type { KvStore } from '../store/kv-store.ts'
+import type { Peer } from '../sync/departures.ts'
+import type { Wanted } from '../sync/wanted.ts'
+import type { WithoutHolder } from '../sync/when-propagated.ts'
+import { isApplicationData } from '../sync/write-log.ts'
+import type { ExpectedMembers } from './expected-members.ts'
+import type { Handover } from './handover.ts'
+import { Refusals } from './refusals.ts'
+
+/** @internal Kept out of the declarations, because this package does not depend on membership. */
+export class WriteSafety implements WithoutHolder {
+  readonly refusals: Refusals
+  readonly #store: KvStore
+  readonly #expected: ExpectedMembers
+
+  constructor(store: KvStore, memberlist: Memberlist, expected: ExpectedMembers) {
+    this.#store = store
+    this.#expected = expected
+    this.refusals = new Refusals(memberlist)
+    const { departures, log } = store.link
+    departures.onSaverLeft = () => {
+      // A member with a disk of its own needs a peer's only if its own has failed, and then the peer's may have too.
+      if (store.isSaved) return
+      departures.savedWrites = Math.max(departures.savedWrites, log.reach.hearsayMember)
+      log.keepEchoes()
+    }
+  }
+
+  /** Returns the peers that are meant to have this member's writes. */
+  peers(handover: Handover | undefined): Peer[] {
+    const expected = this.#expected
+    // A member that has crashed is still listed for a while, but a connection shows at once that it has a successor.
+    const isReplaced = ({ member }: Peer): boolean => !!handover?.isConnectable(member) && expected.isReplaced(member)
+    return [...expected.listed().filter((peer) => !isReplaced(peer)), ...expected.missing()]
+  }
+
+  /** Returns the keys of the writes that no member has confirmed, although a member or a disk was meant to have them. */
+  unconfirmedKeys(handover: Handover | undefined): string[] {
+    const { link, isSaved } = this.#store
+    const { log, departures, writes } = link
+    const peers = this.peers(handover)
+    const isOwed = isSaved || this.#expected.isUnjoinedJob
+    if (!isOwed && peers.length === 0) return []
+    const isOwedToHearsay = isOwed || peers.some(({ isHearsay }) => isHearsay)
+    // In a cluster that saves its store, a member that has left without saving has taken its copy with it.
+    const isForDisk = isSaved || this.#expected.missing().some(({ hasLeft }) => hasLeft)
+    const reachOf = (holders: readonly Peer[]): number =>
+      Math.max(departures.savedWrites, ...holders.map(({ member, hasLeft }) => (hasLeft ? 0 : log.countOf(member))))
+    const reach = isForDisk
+      ? { anyMember: reachOf(peers), hearsayMember: reachOf(peers.filter(({ isHearsay }) => isHearsay)) }
+      : log.reach
+    const isUnconfirmed = (key: string): boolean => {
+      const isOnlyForHearsay = link.isOnlyForHearsay(link.codecIdOf(key))
+      if (isOnlyForHearsay && !isOwedToHearsay) return false
+      if (handover?.isRejected(key, isOnlyForHearsay)) return true
+      return (
+        log.latestOf(key) > (isOnlyForHearsay ? reach.hearsayMember : reach.anyMember) &&
+        (isForDisk || !log.isEchoed(key))
+      )
+    }
+    const written = writes.keysAfter(handover?.hasRejections ? 0 : reach.hearsayMember)
+    return [...written.filter(isUnconfirmed), ...writes.unmergedKeys()]
+  }
+
+  confirmation(isOnlyForHearsay: boolean, mayDialListed: boolean): 'possible' | 'refused' | 'needless' {
+    const { isSaved, link } = this.#store
+    const counts = ({ isHearsay }: Peer): boolean => isHearsay || !isOnlyForHearsay
+    const listed = this.#expected.listed().filter(counts)
+    // A member that can save the value need not wait for the return of one that has left.
+    const missing = this.#expected.missing().filter((peer) => counts(peer) && !(isSaved && peer.hasLeft))
+    // A Go member would log the dial.
+    const mayRefuse = ({ member, isHearsay }: Peer): boolean =>
+      mayDialListed && !isSaved && isHearsay && link.peers?.connectionId(member) === undefined
+    if (this.#expected.isUnjoinedJob || !listed.every(mayRefuse)) return 'possible'
+    const addresses = [...listed, ...missing].map(({ address }) => address)
+    if (addresses.length === 0) return 'needless'
+    return this.refusals.areAllRefusing(addresses) ? 'refused' : 'possible'
+  }
+
+  save({ key, type }: Wanted): Promise<boolean> | undefined {
+    return isApplicationData(key, type.codecId) ? this.#store.files?.save() : undefined
+  }
+}
