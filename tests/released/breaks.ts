@@ -22,4 +22,9 @@ export interface Break {
 export const BREAKS: readonly Break[] = [
   { changeset: 'deadline-is-stated' },
   { changeset: 'missing-key' },
+  { changeset: 'only-members-and-saves-confirm' },
+  { changeset: 'propagation-needs-a-holder' },
+  { changeset: 'restores-and-empty-removals-are-writes' },
+  { changeset: 'snapshots-need-the-store' },
+  { changeset: 'data-dir-reports-unsaved-writes' },
 ]

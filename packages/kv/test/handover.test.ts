@@ -70,14 +70,15 @@ describe.each([
     expect(cluster.world.now - startedAtMs).toBeLessThan(maxMs)
   })
 
-  it('resolves without a warning if the member is closed meanwhile', async () => {
+  it('reports an unconfirmed write at once if the member is closed meanwhile', async () => {
     const { cluster, leaver } = await pair()
     leaver.sidecar.stop('dropped', true)
     await cluster.write(leaver)
     const left = leaver.replication.leave()
     await cluster.wait(50)
     leaver.store.close()
-    await cluster.finish(Promise.all([leaver.messaging?.close(), leaver.memberlist.close(), left]), 1000)
+    const ended = Promise.all([leaver.messaging?.close(), leaver.memberlist.close(), left])
+    await expect(cluster.finish(ended, 1000)).rejects.toMatchObject({ code: 'WRITES_UNCONFIRMED' })
     expect(leaver.warnings).toEqual([])
   })
 

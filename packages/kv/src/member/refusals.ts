@@ -14,20 +14,22 @@ export class Refusals {
     this.#memberlist = memberlist
   }
 
-  /** Whether all these addresses are known to refuse. It starts the dials that a later call needs. */
-  areAllRefusing(addresses: readonly string[]): boolean {
+  /** Whether all these addresses refuse. Returns `undefined` while they are being tried. */
+  areAllRefusing(addresses: readonly string[]): boolean | undefined {
     const { system } = this.#memberlist.storeSupport()
     for (const [address, { untilMs }] of this.#dials) if (untilMs <= system.now()) this.#dials.delete(address)
-    const refuses = (address: string): boolean =>
+    const refuses = (address: string): boolean | undefined =>
       this.#dials.getOrInsertComputed(address, () => {
         const dial = { untilMs: Number.POSITIVE_INFINITY }
         void this.#memberlist
           .refuses(address)
           .then((isRefused) => Object.assign(dial, { isRefused, untilMs: system.now() + DIAL_VALID_MS }))
         return dial
-      }).isRefused === true
+      }).isRefused
     // One member that accepts spares the others their dials.
-    return addresses.slice(0, 1).every(refuses) && addresses.map(refuses).every(Boolean)
+    if (addresses.length > 0 && !refuses(addresses[0]!)) return refuses(addresses[0]!)
+    const results = addresses.map(refuses)
+    return results.includes(false) ? false : results.includes(undefined) ? undefined : true
   }
 
   /** Called when a process has started at an address. */

@@ -56,8 +56,11 @@ export class StoreLeave {
 
   async finishHandover(): Promise<void> {
     const handover = this.#handover
+    const limit = this.#limit
     await handover?.finish()
-    this.#facts = this.#gatherFacts(!handover || handover.isHeld || handover.wasHeld)
+    while (this.#store.isAttached && !this.#safety.unconfirmed(handover).isFinal && limit.atMost(POLL_MS) > 0)
+      await pause(limit.timers, POLL_MS, limit.signal)
+    this.#facts ??= this.#gatherFacts(!handover || handover.isHeld || handover.wasHeld)
   }
 
   close(): void {
@@ -87,7 +90,7 @@ export class StoreLeave {
         : handover.hasFailed(member)
     while (limit.atMost(POLL_MS) > 0 && !this.#store.closing.aborted) {
       const chances = this.#expected.listed().filter(mayConfirm)
-      if (chances.length === 0 || this.#safety.unconfirmedKeys(handover).length === 0) return
+      if (chances.length === 0 || this.#safety.unconfirmed(handover).keys.length === 0) return
       for (const { member, hasLeft } of chances) if (hasLeft) handover.askLeaving(member)
       await pause(limit.timers, POLL_MS, limit.signal)
       if (chances.some(({ hasLeft }) => !hasLeft)) await handover.wait()
@@ -102,7 +105,7 @@ export class StoreLeave {
     const unconfirmedKeys = isNameInUse
       ? writes.keysAfter(0)
       : isAttached || isSaved
-        ? this.#safety.unconfirmedKeys(this.#handover)
+        ? this.#safety.unconfirmed(this.#handover).keys
         : []
     return {
       isSaved,

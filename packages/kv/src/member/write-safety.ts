@@ -8,10 +8,13 @@ import type { KvStore } from '../store/kv-store.ts'
 import type { Peer } from '../sync/departures.ts'
 import type { Wanted } from '../sync/wanted.ts'
 import type { WithoutHolder } from '../sync/when-propagated.ts'
-import { isApplicationData } from '../sync/write-log.ts'
+import { isApplicationData, type WriteLog } from '../sync/write-log.ts'
 import type { ExpectedMembers } from './expected-members.ts'
 import type { Handover } from './handover.ts'
 import { Refusals } from './refusals.ts'
+
+/** The number up to which each write is confirmed by any member, and by one that can keep hearsay's own types. */
+type Reach = WriteLog['reach']
 
 /** @internal Kept out of the declarations, because this package does not depend on membership. */
 export class WriteSafety implements WithoutHolder {
@@ -40,32 +43,46 @@ export class WriteSafety implements WithoutHolder {
     return [...expected.listed().filter((peer) => !isReplaced(peer)), ...expected.missing()]
   }
 
-  /** Returns the keys of the writes that no member has confirmed, although a member or a disk was meant to have them. */
-  unconfirmedKeys(handover: Handover | undefined): string[] {
+  /**
+   * Returns the keys of the writes that no member has confirmed, although a member or a disk was meant to have them.
+   * `isFinal` is false while dials are in flight that may still clear them.
+   */
+  unconfirmed(handover: Handover | undefined): { readonly keys: string[]; readonly isFinal: boolean } {
     const { link, isSaved } = this.#store
-    const { log, departures, writes } = link
+    const { log, departures } = link
     const peers = this.peers(handover)
-    const isOwed = isSaved || this.#expected.isUnjoinedJob
-    if (!isOwed && peers.length === 0) return []
-    const isOwedToHearsay = isOwed || peers.some(({ isHearsay }) => isHearsay)
-    // In a cluster that saves its store, a member that has left without saving has taken its copy with it.
-    const isForDisk = isSaved || this.#expected.missing().some(({ hasLeft }) => hasLeft)
+    if (!isSaved && !this.#expected.isUnjoinedJob && peers.length === 0) return { keys: [], isFinal: true }
     const reachOf = (holders: readonly Peer[]): number =>
-      Math.max(departures.savedWrites, ...holders.map(({ member, hasLeft }) => (hasLeft ? 0 : log.countOf(member))))
-    const reach = isForDisk
-      ? { anyMember: reachOf(peers), hearsayMember: reachOf(peers.filter(({ isHearsay }) => isHearsay)) }
-      : log.reach
-    const isUnconfirmed = (key: string): boolean => {
+      Math.max(
+        departures.savedWrites,
+        ...holders.map(({ member, hasLeft }) => (hasLeft && isSaved ? 0 : log.countOf(member))),
+      )
+    const held = { anyMember: reachOf(peers), hearsayMember: reachOf(peers.filter(({ isHearsay }) => isHearsay)) }
+    const keys = this.#beyond(held, peers, handover)
+    // A member that has left without saving has taken its copy with it. That is no loss in a full stop, which is when
+    // no disk is waiting for the write, and no peer can still be running.
+    const isForDisk = isSaved || this.#expected.missing().some(({ hasLeft }) => hasLeft)
+    if (isForDisk || keys.length === 0) return { keys, isFinal: true }
+    const ofFullStop = this.#beyond(log.reach, peers, handover).filter((key) => !log.isEchoed(key))
+    if (ofFullStop.length === keys.length) return { keys, isFinal: true }
+    const running = peers.filter(({ hasLeft }) => !hasLeft)
+    const isFullStop =
+      running.every(({ isHearsay }) => isHearsay) && this.refusals.areAllRefusing(running.map(({ address }) => address))
+    return { keys: isFullStop ? ofFullStop : keys, isFinal: isFullStop !== undefined }
+  }
+
+  /** Returns the keys of the writes that are later than `reach`, or that the members have rejected. */
+  #beyond(reach: Reach, peers: readonly Peer[], handover: Handover | undefined): string[] {
+    const { link, isSaved } = this.#store
+    const isOwedToHearsay = isSaved || this.#expected.isUnjoinedJob || peers.some(({ isHearsay }) => isHearsay)
+    const isBeyond = (key: string): boolean => {
       const isOnlyForHearsay = link.isOnlyForHearsay(link.codecIdOf(key))
       if (isOnlyForHearsay && !isOwedToHearsay) return false
-      if (handover?.isRejected(key, isOnlyForHearsay)) return true
-      return (
-        log.latestOf(key) > (isOnlyForHearsay ? reach.hearsayMember : reach.anyMember) &&
-        (isForDisk || !log.isEchoed(key))
-      )
+      const count = isOnlyForHearsay ? reach.hearsayMember : reach.anyMember
+      return link.log.latestOf(key) > count || !!handover?.isRejected(key, isOnlyForHearsay)
     }
-    const written = writes.keysAfter(handover?.hasRejections ? 0 : reach.hearsayMember)
-    return [...written.filter(isUnconfirmed), ...writes.unmergedKeys()]
+    const written = link.writes.keysAfter(handover?.hasRejections ? 0 : reach.hearsayMember)
+    return [...written.filter(isBeyond), ...link.writes.unmergedKeys()]
   }
 
   confirmation(isOnlyForHearsay: boolean, mayDialListed: boolean): 'possible' | 'refused' | 'needless' {

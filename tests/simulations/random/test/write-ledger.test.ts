@@ -8,11 +8,11 @@ import { type SafetyInvariant, WriteLedger, type Writer } from '../src/harness/w
 interface History {
   readonly peer: 'has it' | 'lacks it' | 'left' | 'exited' | 'silent'
   readonly leave: 'resolves' | 'warns' | 'rejects'
-  readonly role?: Writer['role']
   readonly disk?: 'full'
+  readonly isPeerSaved?: boolean
 }
 
-async function violationsOf(change: 'set' | 'delete', { peer, leave, role = 'seed', disk }: History) {
+async function violationsOf(change: 'set' | 'delete', { peer, leave, disk, isPeerSaved }: History) {
   const world = new World()
   const hosts = new Hosts(world)
   const journal = new Journal<SafetyInvariant>(world)
@@ -29,7 +29,13 @@ async function violationsOf(change: 'set' | 'delete', { peer, leave, role = 'see
         if (leave === 'rejects') throw Object.assign(new Error('unconfirmed'), { code: 'WRITES_UNCONFIRMED' })
       },
     }
-    return { label: name, host: hosts.add(), dataDir: disk && '/data', role, seesExits: true, warnings, node }
+    return {
+      label: name,
+      host: hosts.add(),
+      dataDir: (name === 'peer' ? isPeerSaved : disk) ? '/data' : undefined,
+      warnings,
+      node,
+    }
   }
   const writer = member('writer', change === 'set')
   const other = member('peer', (change === 'set') === (peer === 'has it'))
@@ -50,11 +56,11 @@ describe.each(['set', 'delete'] as const)('a leave after a %s', (change) => {
     [{ peer: 'lacks it', leave: 'resolves' }, ['safe-leave']],
     [{ peer: 'left', leave: 'resolves' }, []],
     [{ peer: 'left', leave: 'rejects' }, ['quiet-leave']],
-    [{ peer: 'exited', leave: 'warns' }, []],
+    [{ peer: 'exited', leave: 'warns' }, ['safe-leave']],
     [{ peer: 'exited', leave: 'resolves' }, ['safe-leave']],
-    [{ peer: 'exited', leave: 'rejects' }, ['quiet-leave']],
-    [{ peer: 'exited', leave: 'warns', role: 'job' }, ['safe-leave']],
-    [{ peer: 'exited', leave: 'rejects', role: 'job' }, []],
+    [{ peer: 'exited', leave: 'rejects' }, []],
+    [{ peer: 'left', leave: 'resolves', isPeerSaved: true }, ['safe-leave']],
+    [{ peer: 'left', leave: 'rejects', isPeerSaved: true }, []],
     [{ peer: 'silent', leave: 'warns' }, ['safe-leave']],
     [{ peer: 'silent', leave: 'rejects' }, []],
     [{ peer: 'has it', leave: 'resolves', disk: 'full' }, []],

@@ -54,23 +54,22 @@ export async function runEnding<Member extends Writer>(
   const { writes } = ledger
   const keyOf = ({ label }: Writer): string => `last/${label}`
 
-  /** `whenPropagated` skips a peer that has visibly exited, and waits if nobody else has a write that is for others. */
+  /** Without a running peer, `whenPropagated` waits for a silent one. After an exit, only a save lets it resolve. */
   async function checkPropagation(member: Member, lost: Member): Promise<void> {
     const key = `propagated/${member.label}`
     let outcome = 'still waits'
     await writes.set(member, key)
     const settled = member.node.kv.whenPropagated(key).then(
       () => (outcome = 'resolves'),
-      (error: unknown) => (outcome = `rejects with ${error}`),
+      (error: unknown) => (outcome = `rejects with ${Object(error).code}`),
     )
     await untilVerdict(lost)
     await Promise.race([settled, sleep(world, PROPAGATION_MS)])
     const peers = writes.peers(member, 'running')
-    const forOthers = peers.length > 0 ? 'no' : writes.writesForOthers(member)
+    const withoutPeer = loss === 'silence' ? 'still waits' : member.dataDir ? 'resolves' : 'rejects with NOT_PROPAGATED'
     const what = `whenPropagated of ${member.label} ${outcome} after the verdict on ${lost.label} (${loss})`
     ledger.count(`whenPropagated ${outcome}`)
-    if (forOthers !== 'open' && outcome !== (forOthers === 'yes' ? 'still waits' : 'resolves'))
-      ledger.violate('propagation', what)
+    if (outcome !== (peers.length > 0 ? 'resolves' : withoutPeer)) ledger.violate('propagation', what)
     if (outcome === 'resolves' && !peers.every((peer) => reflects(peer, writes.latest.get(key)!)))
       ledger.violate('propagation', `${what}, but a running peer lacks the write`)
   }

@@ -15,10 +15,6 @@ export interface Writer {
   readonly label: string
   readonly host: Host
   readonly dataDir: string | undefined
-  /** A `job` has seeds, and is not one of them. A member behind a load balancer may or may not have reached itself. */
-  readonly role: 'seed' | 'job' | 'unknown'
-  /** Whether it has connections to its peers, and so can see one of them exit. */
-  readonly seesExits: boolean
   /** The codes of the warnings that it has logged. */
   readonly warnings: readonly string[]
   readonly node: Pick<HearsayNode, 'name' | 'kv'> & {
@@ -101,28 +97,25 @@ export class WriteLedger {
 
   /** Returns the peers that have exited, unless a process has started since and so replaced them. */
   exitedPeers(writer: Writer): Writer[] {
-    const lastStartMs = Math.max(...[...this.#lives.values()].map(({ startedAtMs }) => startedAtMs))
-    return this.peers(writer, 'exited').filter((peer) => this.#lives.get(peer)!.endedAtMs >= lastStartMs)
+    return this.#unreplaced(writer, 'exited')
   }
 
-  /**
-   * Whether other members are meant to have the writes of a member that has no running peer. The rules leave that open
-   * before the verdict on an exit, and for a job whose peers have partly left and partly exited.
-   */
-  writesForOthers(writer: Writer): 'yes' | 'no' | 'open' {
-    const exited = this.exitedPeers(writer)
-    if (this.peers(writer, 'silent').length > 0) return 'yes'
-    if (exited.length === 0) return 'no'
-    if (writer.role === 'job' && this.peers(writer, 'leaving', 'left').length === 0) return 'yes'
-    return writer.role === 'seed' && writer.seesExits && !exited.some((peer) => lists(writer, peer)) ? 'no' : 'open'
+  #unreplaced(writer: Writer, ...states: Life['state'][]): Writer[] {
+    const lastStartMs = Math.max(...[...this.#lives.values()].map(({ startedAtMs }) => startedAtMs))
+    return this.peers(writer, ...states).filter((peer) => this.#lives.get(peer)!.endedAtMs >= lastStartMs)
+  }
+
+  /** Whether other members are meant to have the writes of a member that has no running peer. */
+  writesForOthers(writer: Writer): boolean {
+    const savers = this.#unreplaced(writer, 'leaving', 'left').filter(({ dataDir }) => dataDir !== undefined)
+    return this.peers(writer, 'silent').length + this.exitedPeers(writer).length + savers.length > 0
   }
 
   /** Makes a member leave, and checks the outcome. The caller must advance time meanwhile. */
   async leave(writer: Writer): Promise<{ readonly isRejected: boolean; readonly tookMs: number }> {
-    const { label, dataDir, warnings } = writer
+    const { label, dataDir } = writer
     const journal = this.#journal
     const startedAtMs = journal.now
-    const warningCount = warnings.length
     const forOthers = this.writesForOthers(writer)
     this.#lives.get(writer)!.state = 'leaving'
     const isRejected = await losesWrites(writer.node.leave())
@@ -132,11 +125,13 @@ export class WriteLedger {
     const own = [...this.latest.values()].filter((write) => write.writer === writer)
     if (isRejected) {
       journal.count('leaves that reject')
-      const mayReject = !hasRunningPeer && (dataDir !== undefined || forOthers !== 'no')
+      const mayReject = !hasRunningPeer && (dataDir !== undefined || forOthers)
       const { unsaved, doubtful } = await this.#readSave(writer, own)
       const isAtStake = unsaved.length + doubtful.length > 0
       journal.require(isAtStake && mayReject, 'quiet-leave', () => {
-        const reason = hasRunningPeer ? 'a peer keeps running' : 'each of its peers has left or visibly exited'
+        const reason = hasRunningPeer
+          ? 'a peer keeps running'
+          : 'each of its peers has left without a dataDir, or was replaced'
         return `the leave of ${label} rejects, although ${isAtStake ? reason : 'it has no unsaved write'}`
       })
       return { isRejected, tookMs }
@@ -146,9 +141,7 @@ export class WriteLedger {
     if (lost === undefined) return { isRejected, tookMs }
     const what = `the leave of ${label} resolves, and no peer and no save has ${described(lost)}`
     if (dataDir !== undefined) journal.violate('safe-leave', `${what} (disk: ${writer.host.diskFault ?? 'healthy'})`)
-    else if (hasRunningPeer || forOthers === 'yes') journal.violate('safe-leave', what)
-    else if (this.exitedPeers(writer).length > 0 && warnings.length === warningCount)
-      journal.violate('safe-leave', `${what}; it logs no warning about the peer that has exited`)
+    else if (hasRunningPeer || forOthers) journal.violate('safe-leave', what)
     else journal.count('quiet leaves of a last member')
     return { isRejected, tookMs }
   }

@@ -1,11 +1,12 @@
 /** The replicas of a service on simulated hosts, as an orchestrator starts and stops them. */
+
 import type { Host, World } from '@hearsay/simulator'
 import { Hosts } from '@hearsay/test-kit/simulation/hosts.ts'
 import { advance, finish } from '@hearsay/test-kit/simulation/time.ts'
 import { type Ending, runEnding } from '../harness/ending.ts'
-import type { Writer } from '../harness/write-ledger.ts'
 import type { NodesCase } from './case.ts'
 import type { Ledger } from './ledger.ts'
+import type { Role } from './service.ts'
 import { Service } from './service.ts'
 
 const DNS_NAME = 'members.internal'
@@ -123,7 +124,7 @@ export class Deployment {
     this.#services[replica] = await this.#spawn(this.hosts[replica]!, 'seed', `worker-${replica}`)
   }
 
-  #spawn(host: Host, role: Writer['role'], fixedName: string): Promise<Service> {
+  #spawn(host: Host, role: Role, fixedName: string): Promise<Service> {
     const { hasDataDir, hasFixedNames, hasSeedProvider } = this.#case
     const provider = (): string[] => (this.#world.names.get(DNS_NAME) ?? []).map((ip) => `${ip}:${PORT}`)
     const id = ++this.#processCount

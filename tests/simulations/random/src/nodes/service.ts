@@ -23,7 +23,11 @@ const MESSAGES_PER_TICK = 2
 const text = register<string>()
 
 /** What the deployment decides about a process. */
-interface Placement extends Pick<Writer, 'host' | 'role'> {
+/** A job has seeds, and is not one of them. */
+export type Role = 'seed' | 'job'
+
+interface Placement extends Pick<Writer, 'host'> {
+  readonly role: Role
   readonly id: number
   readonly options: NodeOptions
 }
@@ -33,9 +37,7 @@ export class Service extends Workload implements Writer {
   readonly id: number
   readonly label: string
   readonly host: Host
-  readonly role: Writer['role']
   readonly dataDir: string | undefined
-  readonly seesExits = true
   readonly warnings: readonly string[]
   readonly node: HearsayNode
   readonly ring: Ring
@@ -60,7 +62,7 @@ export class Service extends Workload implements Writer {
   }
 
   private constructor(
-    { id, host, role, options }: Placement,
+    { id, host, options }: Placement,
     process: HostProcess,
     node: HearsayNode,
     warnings: readonly string[],
@@ -70,7 +72,6 @@ export class Service extends Workload implements Writer {
     this.id = id
     this.label = `process ${id}`
     this.host = host
-    this.role = role
     this.dataDir = options.dataDir
     this.warnings = warnings
     this.node = node

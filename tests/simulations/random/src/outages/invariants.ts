@@ -139,8 +139,11 @@ const invariants = {
     if (!complication || ending !== 'leave') return
     if (replicas.some((each) => each.state === 'running' && each.countValues(1) > 0)) return
     const writers = replicas.filter(({ state, subscribesLate }) => state === 'left' && !subscribesLate)
-    // Peers whose ports refuse look as if they had exited, as in a full stop, where a leave must not reject.
-    const codes = ['WRITES_UNCONFIRMED', ...(outage?.mode === 'refuse' ? ['HEARSAY_STORE_NOT_TRANSFERRED'] : [])]
+    // Writers that confirm each other's writes, and then leave while the other ports refuse, look like a full stop.
+    const codes = [
+      'WRITES_UNCONFIRMED',
+      ...(outage?.mode === 'refuse' && writers.length > 1 ? ['HEARSAY_STORE_NOT_TRANSFERRED'] : []),
+    ]
     if (writers.length > 0 && !writers.some(({ warnings }) => codes.some((code) => warnings.has(code))))
       yield [0, `a write before a leave was lost without ${codes.join(' or ')}`]
   },

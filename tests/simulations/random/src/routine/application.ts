@@ -48,7 +48,6 @@ export interface Environment {
   serving(): readonly Application[]
   starting(): readonly Application[]
   isOnlySeed(host: Host): boolean
-  roleOf(application: Application): Writer['role']
   /** The processes that have had a name, oldest first. */
   named(name: string): readonly Application[]
   /** The time for which a process that starts now may wait for its seeds. */
@@ -92,14 +91,6 @@ export class Application extends Workload implements Writer {
     this.host = host
     this.#environment = environment
     environment.ledger.meter.wrap(this.process.options)
-  }
-
-  get role(): Writer['role'] {
-    return this.#environment.roleOf(this)
-  }
-
-  get seesExits(): boolean {
-    return this.#environment.hasMessaging
   }
 
   /** A job only sends and writes. */

@@ -2,7 +2,6 @@
 import type { NodeOptions } from '@hearsay/node'
 import { type Host, LoadBalancer, type World } from '@hearsay/simulator'
 import { Hosts } from '@hearsay/test-kit/simulation/hosts.ts'
-import type { Writer } from '../harness/write-ledger.ts'
 import { Application, type Environment } from './application.ts'
 import type { RoutineCase } from './case.ts'
 import type { ClusterMember } from './composed-member.ts'
@@ -96,12 +95,6 @@ export class Orchestrator implements Environment {
 
   isOnlySeed(host: Host): boolean {
     return this.hasStaticSeeds && this.#seedHosts().every((each) => each === host)
-  }
-
-  roleOf(application: Application): Writer['role'] {
-    if (this.hasStaticSeeds) return this.#seedHosts().includes(application.host) ? 'seed' : 'job'
-    if (!this.#replicas.has(application)) return 'job'
-    return this.#case.seedKind === 'balancer' ? 'unknown' : 'seed'
   }
 
   get seedWaitMs(): number {

@@ -143,6 +143,17 @@ export const STATES: Readonly<Record<string, State>> = {
   'while its peer is silent, with no time to leave': reported(pairWith(fallsSilent, {}, REPLICA), {
     leave: (_, writer) => writer.leave({ timeoutMs: 0 }),
   }),
+  'with a peer that stops too, while both are cut off from a third': reported(
+    async (scene) => {
+      const writer = await pair(scene, {}, REPLICA)
+      const third = await scene.start('third', { seeds: ['peer', 'third'] })
+      await scene.wait(SETTLE_MS)
+      for (const { host } of [writer, scene.member('peer')]) scene.hosts.breakLink(host, third.host, {})
+      await scene.untilDead(writer, 'third')
+      return writer
+    },
+    { after: peerLeaves },
+  ),
   'after a crash, beside a healthy peer': kept(afterCrash),
 
   'with a full disk and a healthy peer': kept(pairWith(diskFills, {}, SAVED)),
