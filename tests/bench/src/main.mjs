@@ -6,6 +6,7 @@
 //   npm run bench -- --failover [--quick] [--json] [--write]
 //   npm run bench -- --large-state
 //   npm run bench -- --deletion-log
+//   npm run bench -- --leave [--quick]
 //   npm run bench -- --release [--only key.set,request] [--commit REF] [--quick]
 //   npm run bench -- --handover [--only throughput] [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --quorum [--only redis] [--quick] [--json] [--write] [--profile DIR]
@@ -35,6 +36,7 @@ import { assertGuardsHold, missedAims } from './guards.mjs'
 import { handover } from './handover/main.mjs'
 import { heap } from './heap/main.mjs'
 import { largeState } from './large-state.mjs'
+import { leaveCost } from './leave.mjs'
 import { messaging } from './messaging/main.mjs'
 import { ourSide } from './our-side.mjs'
 import { measurePackages } from './packages.mjs'
@@ -117,6 +119,7 @@ async function runSuite(options) {
   if (options['large-state']) return largeState()
   if (options['ring-stores']) return ringStores(options)
   if (options['deletion-log']) return deletionLogCost()
+  if (options.leave) return leaveCost(options)
   if (options.handover) return handover(options)
   if (options.quorum) return quorum(options)
   if (options.heap) return heap(options)
@@ -184,6 +187,7 @@ function optionsOf(args) {
       'large-state': { type: 'boolean', default: false },
       'ring-stores': { type: 'boolean', default: false },
       'deletion-log': { type: 'boolean', default: false },
+      leave: { type: 'boolean', default: false },
       handover: { type: 'boolean', default: false },
       quorum: { type: 'boolean', default: false },
       heap: { type: 'boolean', default: false },

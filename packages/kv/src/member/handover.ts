@@ -72,6 +72,7 @@ export class Handover {
   /** The codecs in use, and the number of local edits that an answer must cover, as of the latest wait. */
   #codecIds: readonly string[] = []
   #editCount = 0
+  #scannedRevision: number | undefined
   /** When a large transfer last made progress. */
   #progressAtMs = Number.NEGATIVE_INFINITY
   /** When the wait for an answer began. Calls of {@link wait} share it, so that only one of them times out. */
@@ -96,9 +97,10 @@ export class Handover {
   /** Waits until members that stay have the store, and the writes so far have been sent. */
   async wait(): Promise<void> {
     const { timers, signal } = this.#limit
-    const { link, stateBytes, closing } = this.#store
+    const { link, stateBytes, closing, revision } = this.#store
     const { bulkBytes, links } = this.#peers
-    this.#codecIds = [...new Set(Array.from(link.data(), ([, codecId]) => codecId))]
+    if (revision !== this.#scannedRevision) this.#codecIds = link.codecIdsOfData()
+    this.#scannedRevision = revision
     this.#editCount = link.log.editCount
     const maxBulkBytes = bulkBytes + MAX_STATE_COPIES * stateBytes
     const wait: Wait = { sinceMs: timers.now(), maxBulkBytes, bulkBytes, isFlushed: false }

@@ -137,7 +137,7 @@ export class Sync {
     if (!this.#peers.dissemination.isIdle || this.#peers.connectionId(member) === undefined) await notice
     if (!this.#store.channelOf(member)) throw await notice.then(() => new Error(`${member} has no store`))
     const transfer = this.#transfer(member, 'leave')
-    const deleted = log.keysAfter(0).filter((key) => machine.entry(key) === undefined)
+    const deleted = log.removals.values().filter((key) => machine.entry(key) === undefined)
     const deletions = machine.staleData.log
     const request = encodeStoreMessage({ kind: 'log-buckets', isAnswer: false, sums: deletions.sums() })
     await Promise.all([

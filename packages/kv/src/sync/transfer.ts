@@ -112,7 +112,7 @@ export class Transfer {
 
   async #inDifferingBuckets(keys: readonly string[]): Promise<readonly string[]> {
     const differing = await this.#check({ type: 'buckets', digests: await this.#store.digests.ofBuckets() })
-    return keys.filter((key) => differing.has(bucketOf(placeOf(key))))
+    return differing.size === 0 ? [] : keys.filter((key) => differing.has(bucketOf(placeOf(key))))
   }
 
   async #send(key: string, encode: () => EncodedPair | undefined, isWhole: boolean): Promise<void> {

@@ -110,6 +110,7 @@ export class WriteLog {
   /** Returns the keys of all writes after the first `count`. */
   keysAfter(count: number): string[] {
     const keys: string[] = []
+    if (count >= this.count) return keys
     for (const [key, latest] of this.#latest) if (latest > count) keys.push(key)
     return keys
   }
