@@ -1,6 +1,6 @@
 /** Numbers this member's writes, and records which of them other members have confirmed. */
 
-import { runsHearsay } from '@hearsay/runtime/internal'
+import { invariant, runsHearsay, sumOf } from '@hearsay/runtime/internal'
 import { reserveOf } from '../replica/reserves.ts'
 import type { KvBroadcast } from '../types/delegate.ts'
 import { isPeriodic } from '../types/dskit-codecs.ts'
@@ -37,9 +37,6 @@ interface LoggedStore {
 }
 
 export class WriteLog {
-  // Invariants: `#bytes` is the size of the writes from `#start` on, and at most MAX_LOGGED_BYTES. At most half of
-  // `#writes` is discarded. No number in `#latest` or `#progress` exceeds `count`, and `#confirmed`, `#echoed` and `removals` are
-  // subsets of `#latest`.
   /** The number of writes so far, which is also the number of the latest. */
   count = 0
   /** The number of local changes so far, including those that are not numbered. */
@@ -69,6 +66,22 @@ export class WriteLog {
   constructor(store: LoggedStore, incarnationOf: (member: string) => number | undefined) {
     this.#store = store
     this.#incarnationOf = incarnationOf
+  }
+
+  /** @internal */
+  assertInvariants(): void {
+    const kept = this.#writes.slice(this.#start) as LoggedWrite[]
+    invariant(this.#bytes === sumOf(kept, sizeOf), 'the byte count is the size of the kept writes')
+    invariant(this.#bytes <= MAX_LOGGED_BYTES, 'the kept writes fit into their limit')
+    invariant(2 * this.#start <= this.#writes.length, 'at most half of the array is discarded')
+    invariant(this.#progress.size <= MAX_TRACKED_MEMBERS, 'the progress of few enough members is remembered')
+    const numbers = [...this.#latest.values(), ...this.#progress.values().map(({ count }) => count), kept.length]
+    invariant(
+      [...numbers, this.reach.anyMember].every((each) => each <= this.count),
+      'no number exceeds the count',
+    )
+    const written = [this.#confirmed, this.#echoed, this.removals].every((keys) => keys.isSubsetOf(this.#latest))
+    invariant(written, 'only written keys are confirmed, echoed or removed')
   }
 
   /** Makes {@link writesAfter} work for later writes, which costs memory. */
