@@ -232,6 +232,8 @@ export interface PushPull {
   readonly brokenLinks?: readonly string[]
   /** In a reply to an observer, the status of the moves in the sender's rings. Other implementations ignore it. */
   readonly moves?: string
+  /** From 1 to 255 while the sender lacks its cluster's state, and says why. Other implementations ignore it. */
+  readonly unjoined?: number
 }
 
 /** The header that precedes the entries of a push/pull. */
@@ -249,6 +251,8 @@ export interface PushPullHeader {
   readonly moves: string
   /** A hearsay extension that carries {@link PushPull.processId}, or 0 if it is not set. */
   readonly processId: number
+  /** A hearsay extension that carries {@link PushPull.unjoined}, or 0 if it is not set. */
+  readonly unjoined: number
 }
 
 export const pushPullHeader = bodyCodec(
@@ -258,16 +262,28 @@ export const pushPullHeader = bodyCodec(
     { key: 'Moves', type: 'text', property: 'moves', omitEmpty: true },
     { key: 'Nodes', type: 'int', property: 'nodeCount' },
     { key: 'ProcessID', type: 'uint32', property: 'processId', omitEmpty: true },
+    { key: 'Unjoined', type: 'uint8', property: 'unjoined', omitEmpty: true },
     { key: 'UserStateLen', type: 'int', property: 'userStateBytes' },
     { key: 'WallClock', type: 'uint32', property: 'clock', omitEmpty: true },
     { key: 'WithoutUserState', type: 'uint8', property: 'withoutUserState', omitEmpty: true },
   ],
-  (brokenLinks, join, moves, nodeCount, processId, userStateBytes, clock, withoutUserState): PushPullHeader => ({
+  (
     brokenLinks,
     join,
     moves,
     nodeCount,
     processId,
+    unjoined,
+    userStateBytes,
+    clock,
+    withoutUserState,
+  ): PushPullHeader => ({
+    brokenLinks,
+    join,
+    moves,
+    nodeCount,
+    processId,
+    unjoined,
     userStateBytes,
     clock,
     withoutUserState,

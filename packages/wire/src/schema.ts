@@ -145,7 +145,7 @@ const absent: Decoded = {
 }
 
 // Scratch space for the field values of the body being decoded. Decoding is synchronous and never reentrant.
-const values: unknown[] = [null, null, null, null, null, null, null, null]
+const values: unknown[] = [null, null, null, null, null, null, null, null, null]
 
 /** The decoding state of a partially received map, so that decoding can resume. Each map needs its own instance. */
 export class MapProgress {
@@ -243,7 +243,7 @@ export class BodyCodec<Body extends object> {
   }
 
   #record(): Body {
-    return this.#make(values[0], values[1], values[2], values[3], values[4], values[5], values[6], values[7])
+    return this.#make(values[0], values[1], values[2], values[3], values[4], values[5], values[6], values[7], values[8])
   }
 
   /**

@@ -169,7 +169,7 @@ function framed<Body extends object>(
 const MAX_BROKEN_LINKS = 64
 
 /** Upper bound on the size of a push/pull header, excluding broken links and moves. */
-const HEADER_BYTES = 112
+const HEADER_BYTES = 124
 
 function encodePushPull(message: PushPull): Uint8Array {
   const { join, nodes, userState, membersOnly, clock = 0, processId = 0, brokenLinks = [], moves = '' } = message
@@ -182,6 +182,7 @@ function encodePushPull(message: PushPull): Uint8Array {
     userStateBytes: userState.length,
     clock,
     processId,
+    unjoined: message.unjoined ?? 0,
     withoutUserState: Number(membersOnly === true),
     brokenLinks: brokenLinks.join('\n'),
     moves,
@@ -330,6 +331,7 @@ class MessageReader {
       userState: reader.take(userStateBytes),
       ...(header.clock > 0 && { clock: header.clock }),
       ...(header.processId > 0 && { processId: header.processId }),
+      ...(header.unjoined > 0 && { unjoined: header.unjoined }),
       ...(header.withoutUserState > 0 && { membersOnly: true }),
       ...(header.brokenLinks !== '' && { brokenLinks: header.brokenLinks.split('\n', MAX_BROKEN_LINKS) }),
       ...(header.moves !== '' && { moves: header.moves }),

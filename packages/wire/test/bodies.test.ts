@@ -42,6 +42,7 @@ const codecs: readonly (readonly [name: string, codec: AnyCodec, bodies: fc.Arbi
       nodeCount: int,
       userStateBytes: int,
       clock: fc.nat(0xffff_ffff),
+      unjoined: fc.nat(255),
       withoutUserState: fc.nat(255),
       processId: fc.nat(),
       brokenLinks: fc.string(),

@@ -68,7 +68,15 @@ export function message(pieces: readonly Uint8Array[], userState: Uint8Array): U
   const writer = new ByteWriter()
   writer.u8(6)
   const header = { join: false, nodeCount: pieces.length, userStateBytes: userState.length }
-  pushPullHeader.write(writer, { ...header, clock: 0, processId: 0, withoutUserState: 0, brokenLinks: '', moves: '' })
+  pushPullHeader.write(writer, {
+    ...header,
+    clock: 0,
+    processId: 0,
+    unjoined: 0,
+    withoutUserState: 0,
+    brokenLinks: '',
+    moves: '',
+  })
   return join(writer.since(0), ...pieces, userState)
 }
 

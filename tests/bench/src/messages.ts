@@ -150,6 +150,7 @@ export const messageItems = (): Item[] =>
       nodeCount: 1000,
       userStateBytes: 70_000,
       clock: 0,
+      unjoined: 0,
       withoutUserState: 0,
       processId: 0,
       brokenLinks: '',

@@ -81,6 +81,7 @@ export const pushPullHeaderOf = (fields: Fields): PushPullHeader => ({
   userStateBytes: fields.userStateLength,
   // These fields are hearsay extensions, which Go does not send.
   clock: 0,
+  unjoined: 0,
   withoutUserState: 0,
   processId: 0,
   brokenLinks: '',
