@@ -27,4 +27,7 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'restores-and-empty-removals-are-writes' },
   { changeset: 'snapshots-need-the-store' },
   { changeset: 'data-dir-reports-unsaved-writes' },
+  { changeset: 'start-with-another-key' },
+  { changeset: 'start-with-a-name-in-use' },
+  { changeset: 'joined-has-the-store' },
 ]

@@ -47,14 +47,17 @@ export async function gossips(from: DaemonProcess, to: DaemonProcess): Promise<v
 
 const joined = async ({ ready }: DaemonProcess) => (await json<{ joined: boolean }>(`${ready.http}/ready`)).joined
 
-/** Starts a temporary member with these flags, and returns whether it could join `member`. */
+/** Starts a temporary member with these flags, and returns whether it joined `member`, or exited for its key. */
 export async function lets(member: DaemonProcess, name: string, ...flags: string[]): Promise<boolean> {
-  const newcomer = await start(name, `-memberlist.join=${member.ready.memberlist}`, ...flags)
-  const isIn = await joined(newcomer)
-  expect((await alive(newcomer)).includes(member.ready.name)).toBe(isIn)
+  const newcomer = await start(name, `-memberlist.join=${member.ready.memberlist}`, ...flags).catch(
+    (error: Error) => void expect(error.message).toMatch(/^ended with 1: .*answered with another key/s),
+  )
+  if (!newcomer) return false
+  expect(await joined(newcomer)).toBe(true)
+  expect(await alive(newcomer)).toContain(member.ready.name)
   newcomer.child.kill('SIGTERM')
   expect(await newcomer.ended).toBe(0)
-  return isIn
+  return true
 }
 
 /**

@@ -1,4 +1,4 @@
-// Tests that joining an incompatible seed reports the setting to check at /ready, using pairs of daemons on loopback.
+// Tests that joining an incompatible seed reports the setting to check, using pairs of daemons on loopback.
 import { createServer } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
 import type { ReadyLine } from '../src/daemon.ts'
@@ -13,10 +13,15 @@ afterEach(async () => {
   }
 })
 
-async function start(...flags: string[]): Promise<ReadyLine> {
+function run(...flags: string[]): (typeof running)[number] {
   const io = new FakeIo()
   const loopback = ['-memberlist.bind-addr=127.0.0.1', '-memberlist.bind-port=0', '-server.http-listen-port=0']
   running.push({ io, done: main(['-profile=local', ...loopback, ...flags], io) })
+  return running.at(-1)!
+}
+
+async function start(...flags: string[]): Promise<ReadyLine> {
+  const { io } = run(...flags)
   await io.until(({ out }) => out !== '')
   return JSON.parse(io.out) as ReadyLine
 }
@@ -37,6 +42,12 @@ describe('an incompatible seed', () => {
     ['has another label', [], ['-memberlist.cluster-label=other'], silent],
     ['has a label', ['-memberlist.cluster-label=other'], [], silent],
     ['has another transport', [], ['-memberlist.transport=tcp'], silent],
+  ])('that %s is logged with the setting to check', async (_, theirs, ours, told) => {
+    const { memberlist } = await start(...theirs)
+    expect(await reason(memberlist, ...ours)).toBe(told)
+  })
+
+  it.each([
     [
       'has the same key and another transport',
       [key(1)],
@@ -56,9 +67,19 @@ describe('an incompatible seed', () => {
       [key(2)],
       'SEED encrypts with a key that this member does not have; configure the same encryption keys on both',
     ],
-  ])('that %s is logged with the setting to check', async (_, theirs, ours, told) => {
+  ])('that %s fails the start with the setting to check', async (_, theirs, ours, told) => {
     const { memberlist } = await start(...theirs)
-    expect(await reason(memberlist, ...ours)).toBe(told)
+    const { io, done } = run(`-memberlist.join=${memberlist}`, ...ours)
+    expect([await done, io.out]).toEqual([1, ''])
+    expect(io.logLines.at(-1)).toContain(told.replace('SEED', memberlist))
+  })
+
+  it('that has the same name fails the start, and names the flag', async () => {
+    const name = '-memberlist.nodename=api'
+    const { memberlist } = await start(name, '-memberlist.randomize-node-name=false')
+    const { io, done } = run(`-memberlist.join=${memberlist}`, name, '-memberlist.randomize-node-name=false')
+    expect([await done, io.out]).toEqual([1, ''])
+    expect(io.logLines.at(-1)).toContain('give each member a unique name with -memberlist.nodename')
   })
 
   it('that is not a cluster member is logged as such', async () => {

@@ -10,13 +10,14 @@ export type NodeErrorCode =
   /** One or more options are invalid; `problems` lists all of them. Fix: correct each option named in the message. */
   | 'CONFIG_INVALID'
   /**
-   * Too few members were joined, either with `requireJoin` or after `joinRetry.maxRetries` rounds. Fix: check `seeds`
-   * for the reason each seed failed; docs/troubleshooting.md explains the reasons.
+   * Most seeds have another encryption key, or too few members were joined, either with `requireJoin` or after
+   * `joinRetry.maxRetries` rounds. Fix: check `seeds` for the reason each seed failed; docs/troubleshooting.md explains
+   * the reasons.
    */
   | 'JOIN_FAILED'
   /**
-   * Another live member has this node's name (only with `requireJoin`). The message includes both addresses. Fix: give
-   * each node a unique `name`, or omit the option.
+   * Another live member has this node's name. The message includes both addresses. Fix: give each node a unique `name`,
+   * or omit the option.
    */
   | 'NAME_IN_USE'
   /** No seed returned its cluster state. Fix: check `seeds` for the reason each seed failed. */

@@ -169,9 +169,11 @@ it('a directory that was opened before its member was known saves nothing of a f
 it('a start with a mistyped key leaves the directory free, although it has joined a ring and published', async () => {
   const [dataDir, transport] = [await directory(), memoryNetwork()]
   const { address } = await start({ name: 'seed', transport, encryptionKeys: first })
-  const startWith = (encryptionKeys: string) =>
-    start({ name: 'a', transport, dataDir, encryptionKeys, join: [address] })
-  const mistyped = await startWith(other)
+  const startWith = (encryptionKeys: string, ...spareSeeds: string[]) =>
+    start({ name: 'a', transport, dataDir, encryptionKeys, join: [address, ...spareSeeds] })
+  await expect(startWith(other)).rejects.toMatchObject({ code: 'JOIN_FAILED' })
+  // With a seed that is down, only half of the seeds answer with another key.
+  const mistyped = await startWith(other, '10.0.9.9:7946')
   await mistyped.ring('workers').join()
   await mistyped.publish('load', 1)
   await mistyped.leave()

@@ -19,37 +19,34 @@ function places() {
   return (host: number) => ({ transport: network.transport(`10.0.0.${host}:7946`) })
 }
 
-it('with requireJoin, a second process with the name of a live member fails to start', async () => {
+it('a second process with the name of a live member fails to start', async () => {
   const options = { name: 'api', bindAddress: '127.0.0.1', bindPort: 0 }
   const first = await start(options)
-  const error = await failure({ ...options, join: [first.address], requireJoin: true })
+  const error = await failure({ ...options, join: [first.address], joinTimeoutMs: 1000 })
   expect(error).toMatchObject({ code: 'NAME_IN_USE', message: inUse(first.address, '127.0.0.1:\\d+') })
   expect(error.seeds).toMatchObject([{ outcome: 'failed', code: 'NAME_IN_USE' }])
 })
 
-it('without requireJoin, a process with a duplicate name stays unjoined and reports why, and both members warn', async () => {
+it('a process that finds its name in use after its start stays unjoined and reports why, and both members warn', async () => {
   const at = places()
   const [one, two] = [warnings(), warnings()]
   const db = await start({ name: 'db', transport: at(9).transport })
   const first = await start({ name: 'api', transport: at(1).transport, join: [db.address], logger: one.logger })
   // The two processes detect the conflict only through the seed `db`. The other seed, `stranger`, has no peers.
   const stranger = await start({ name: 'stranger', transport: at(8).transport })
+  const seeds: string[] = []
   const second = await start({
     name: 'api',
     transport: at(2).transport,
-    join: [stranger.address, db.address],
+    join: [() => seeds],
     logger: two.logger,
     rejoinIntervalMs: 50,
     joinRetry: { minBackoffMs: 20, maxBackoffMs: 50, maxRetries: 0 },
   })
+  seeds.push(stranger.address, db.address)
+  const reason = inUse(first.address, second.address)
+  await soon(() => expect(second.seeds()).toMatchObject(seeds.map((seed) => ({ seed, outcome: 'failed', reason }))))
   expect(second.joined).toBe(false)
-  expect(second.seeds()).toMatchObject(
-    [stranger, db].map(({ address: seed }) => ({
-      seed,
-      outcome: 'failed',
-      reason: inUse(first.address, second.address),
-    })),
-  )
   await soon(() => {
     expect(one.names()).toMatchObject([{ fields: { address: first.address, claimedBy: second.address } }])
     expect(two.names()).toMatchObject([{ fields: { address: second.address, claimedBy: first.address } }])
@@ -64,7 +61,8 @@ it('leave() on a process rejected for a duplicate name does not remove the live 
   const at = places()
   const db = await start({ name: 'db', transport: at(9).transport })
   await start({ name: 'api', transport: at(1).transport, join: [db.address] })
-  const second = await start({ name: 'api', transport: at(2).transport, join: [db.address] })
+  const second = await start({ name: 'api', transport: at(2).transport })
+  await second.join([db.address])
   const seen: string[] = []
   db.on('member', ({ type }) => void seen.push(type))
   await second.leave()

@@ -91,7 +91,7 @@ describe('a misconfigured member', () => {
     ['a foreign certificate', setups['mutual TLS'], { ...tcp, tls: { ...tls, ...stranger } }, ['transport-tls-failed']],
   ])('with %s is reported when it joins', async (_, ours, theirs, blamed) => {
     const { node, blames } = await watched(ours)
-    await watched({ ...theirs, join: [node.address] })
+    await (await watched(theirs)).node.join([node.address])
     await soon(() => expect(blames()).toEqual(blamed))
   })
 
@@ -108,7 +108,7 @@ describe('a misconfigured member', () => {
     'with another transport is not blamed for its %s',
     async (_, options) => {
       const { node, blames } = await watched(options)
-      await watched({ ...options, ...tcp, join: [node.address] })
+      await (await watched({ ...options, ...tcp })).node.join([node.address])
       await soon(() => expect(node.metrics().membership.drops.unrecognized).toBeGreaterThan(0))
       expect(blames()).toEqual([])
     },

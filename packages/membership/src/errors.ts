@@ -41,11 +41,11 @@ export type MemberlistErrorCode =
   /** Reading or writing the incarnation store failed. Fix: resolve the error in `cause`. */
   | 'INCARNATION_STORE'
   /**
-   * The `SeedJoiner` of `start({ join })` has `requireJoin`, and reached too few members. Fix: check `cause.seeds` for
-   * the reason each seed failed.
+   * Most seeds of `start({ join })` have another encryption key, or its `SeedJoiner` has `requireJoin` and reached too
+   * few members. Fix: check `cause.seeds` for the reason each seed failed.
    */
   | 'JOIN_FAILED'
-  /** As JOIN_FAILED, because another live member has this name. Fix: give each member a unique name, or none. */
+  /** `start({ join })` found another live member with this name. Fix: give each member a unique name, or none. */
   | 'NAME_IN_USE'
 
 /** An error thrown by a `Memberlist` operation. */

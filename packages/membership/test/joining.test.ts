@@ -70,7 +70,7 @@ describe('a join over many addresses', () => {
     const world = new World()
     const dialsAtMs: number[] = []
     const contact = () => new Promise<never>(() => dialsAtMs.push(world.now))
-    const silent = { timers: world.system(), isDialling: () => true, areEnough: () => true }
+    const silent = { timers: world.system(), isSilent: () => true, areEnough: () => true }
     await world.finish(joinSeeds([seed], { ...counting(() => pods(32)).host, contact, silent }, undefined))
     expect(dialsAtMs).toEqual([0, 250, 500, 750].flatMap((atMs) => Array(JOIN_CONCURRENCY).fill(atMs)))
     expect(world.now).toBe(750 + 1500)

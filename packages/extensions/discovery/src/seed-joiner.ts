@@ -79,7 +79,8 @@ export class SeedJoiner {
   /**
    * True once the node has joined a seed, or a member that started before it, and the state has arrived, or from the
    * start if there are no seeds. A node that is its own only seed counts as joined too. So does one that has reached
-   * only itself through a load balancer for `joinTimeoutMs`, as the only replica of its service.
+   * only itself through a load balancer for `joinTimeoutMs`, as the only replica of its service. Until a joined member
+   * has supplied the state, it is false while a seed has accepted a connection and not replied.
    */
   get joined(): boolean {
     return this.#seeds.joined
@@ -120,9 +121,9 @@ export class SeedJoiner {
 
   /**
    * Tries every seed once, within `joinTimeoutMs`, and awaits the transfer of the state for as long as it makes
-   * progress. Resolves with a failure if `requireJoin` is set and too few members were reached. In that case, a seed
-   * that has answered is retried for the whole of `joinTimeoutMs`. Rejects with `CONFIG_INVALID` as `Memberlist.join`
-   * does.
+   * progress. Resolves with a failure if the name is in use, if most seeds have another encryption key, or if
+   * `requireJoin` is set and too few members were reached. In the last case, a seed that has answered is retried for the
+   * whole of `joinTimeoutMs`. Rejects with `CONFIG_INVALID` as `Memberlist.join` does.
    */
   joinFirst(): Promise<JoinFailure | undefined> {
     this.#seeds.use(this.#plan)

@@ -45,6 +45,10 @@ export class MemberProblems {
     this.#nameConflict = { message: sharedName(conflict), untilMs: this.#settings.system.now() + NAME_PROBLEM_MS }
   }
 
+  forgetNameConflict(): void {
+    this.#nameConflict = undefined
+  }
+
   rejoinDeclined(declined: EffectOf<'rejoin-declined'>): void {
     const { message, code } = declinedProblem(declined)
     this.#settings.logger?.warn(message, { code })

@@ -162,6 +162,7 @@ export class Memberlist {
       this.#input(input)
     })
     this.seeds = new Seeds(this)
+    this.#network.unjoined = () => this.seeds.unjoined
     this.#listeners = new EventListeners(settings, counters, () => this.#machine?.recordCount ?? 1)
     this.#network.isMemberAt = (address) => livePeerAt(this.#machine?.table, address) !== undefined
     this.#connections = new Connections(this.#network, () => this.#running(), this.#listeners.failed, policy)
@@ -202,7 +203,8 @@ export class Memberlist {
    *
    * With `join`, it also joins those seeds, and resolves when the member is ready: its store has the seeds' state, and
    * every live member knows it. Messages and requests wait until the next event loop turn, so that you can add
-   * handlers first.
+   * handlers first. Rejects with `NAME_IN_USE` if a running member has this name, and with `JOIN_FAILED` if over half
+   * of the seeds' addresses answer with another encryption key.
    *
    * If the start fails, the member is closed.
    */
@@ -458,9 +460,17 @@ export class Memberlist {
     return this.seeds.hasJoinedSeed(seed)
   }
 
-  /** @internal Whether this member has received the state of another one, and no other address may have its name. */
+  /**
+   * @internal Whether this member has received the state of another one. Until it has joined, that counts only while no
+   * other address may have its name.
+   */
   get hasMerged(): boolean {
-    return this.#machine?.hasMerged ?? false
+    return this.#machine?.hasMerged === true && (!this.#machine.mayShareName || this.seeds.hasEverJoined)
+  }
+
+  /** @internal Called when the start has outlasted the previous holder of this member's name. */
+  forgetNameConflict(): void {
+    this.#problems?.forgetNameConflict()
   }
 
   /** @internal Whether a member has answered a join, and its application state has yet to arrive. */

@@ -28,6 +28,10 @@ export const replyRefusal = (drop: Drop, reader: StreamReader): Refusal =>
 export const isUndecided = (drop: Drop, { isMemberlist }: StreamReader): boolean =>
   mismatches[drop.reason] !== undefined && isMemberlist === undefined
 
+/** Returns whether the sender is a member with another key, or only one of the two has a key. */
+export const isKeyMismatch = ({ reason }: Refusal): boolean =>
+  reason === 'decrypt-failed' || reason === 'encrypted' || reason === 'not-encrypted'
+
 const unrecognized = ({ reason, offset }: Drop): Refusal => ({
   reason: 'unrecognized',
   offset,

@@ -63,6 +63,8 @@ export class Network implements TransportHandler, StreamNetwork {
   onNotice: ((from: string, to: string, notice: Uint8Array) => void) | undefined
   /** Returns whether a live member has this address. */
   isMemberAt: ((address: Address) => boolean) | undefined
+  /** Returns what a push/pull says of this member's join. See `PushPull.unjoined`. */
+  unjoined: () => number = () => 0
   /** Total bytes received since the start. Read-only outside this class. */
   receivedBytes = 0
   readonly #promptLimits: PacketLimits
@@ -250,7 +252,10 @@ export class Network implements TransportHandler, StreamNetwork {
     const { compression, streamCompression, encryption, system } = this.settings
     const { label = this.settings.label } = options
     const clock = Math.min(MAX_CLOCK_SECONDS, Math.max(0, Math.floor(system.wallNow() / 1000)))
-    const stamped = message.type === 'push-pull' ? { ...message, clock, processId: this.#idFor(message) } : message
+    const stamped =
+      message.type === 'push-pull'
+        ? { ...message, clock, processId: this.#idFor(message), unjoined: this.unjoined() }
+        : message
     let bytes = yield* encodeStreamMessageInSteps(stamped, {
       ...options,
       when: streamCompression,
@@ -290,7 +295,7 @@ export class Network implements TransportHandler, StreamNetwork {
 
   /** Returns whether this process sent the message, and a load balancer or an address translation returned it. */
   isOwn(message: StreamMessage): boolean {
-    return message.type === 'push-pull' && message.processId === this.#processId // mutant: recognize-self
+    return message.type === 'push-pull' && message.processId === this.#processId
   }
 
   /** Only joins and inquiries carry the process ID. Other push/pulls go to the address of a known member. */

@@ -28,8 +28,9 @@ import {
 import type { Refusal } from './large-packets.ts'
 import type { LinkHints } from './link-hints.ts'
 import type { Counters } from './metrics.ts'
-import { isUndecided, replyRefusal, streamRefusal } from './mismatches.ts'
+import { isKeyMismatch, isUndecided, replyRefusal, streamRefusal } from './mismatches.ts'
 import type { Arrival, ReadingTurns } from './reading-turns.ts'
+import { SeedAnswers } from './seed-answers.ts'
 import { PROGRESS_NOTICE, StateTransfer, StateTransfers } from './state-transfers.ts'
 import { LARGE_TRANSFER_BYTES, TransferTimeout } from './transfer-timeout.ts'
 
@@ -118,6 +119,7 @@ interface Incoming {
 /** Manages a member's open inbound and outbound streams. */
 export class Streams {
   readonly transfers = new StateTransfers()
+  readonly answers = new SeedAnswers()
   /**
    * Called for each ping that requests a persistent stream. Returns the handler for the rest of the stream, the text
    * of an error reply, or `undefined` to answer it as an ordinary ping.
@@ -168,6 +170,12 @@ export class Streams {
     return [...this.#joins].some(({ peer }) => peer === address)
   }
 
+  /** Returns since when the oldest connection of a join to an address has lacked a reply, or infinity. */
+  unansweredSinceMs(address: string): number {
+    const unanswered = [...this.#joins].filter(({ peer, receivedBytes }) => peer === address && receivedBytes === 0)
+    return Math.min(...unanswered.map(({ startedAtMs }) => startedAtMs))
+  }
+
   /** Whether an address is being dialled, and has accepted no connection of a join. */
   isDialling(address: string): boolean {
     return [...this.#dials.values()].includes(address) && !this.isJoining(address)
@@ -187,6 +195,7 @@ export class Streams {
       (stream) => this.#runExchange(effect, stream, abort.signal),
       (error: unknown) => {
         const code = textProperty(error, 'code')
+        this.#answersFor(effect)?.forget(effect.to)
         this.#fail(effect, false, messageOf(error), {
           isRefused: code === 'DIAL_REFUSED',
           isRejected: code === 'TLS_FAILED',
@@ -461,11 +470,14 @@ export class Streams {
     let settled = false
     const transfer = new StateTransfer(effect.to, false, system.now())
     if (effect.message.type === 'push-pull') this.transfers.open.add(transfer)
-    if (effect.message.type === 'push-pull' && effect.message.join) this.#joins.add(transfer)
+    const answers = this.#answersFor(effect)
+    if (answers) this.#joins.add(transfer)
     const reader = streamReader(this.#settings, 'initiator')
     const timeout = new TransferTimeout(system, effect.timeoutMs, () => {
       if (transfer.receivedBytes < LARGE_TRANSFER_BYTES)
-        fail(`${effect.to} did not answer within ${effect.timeoutMs} ms`)
+        fail(`${effect.to} did not answer within ${effect.timeoutMs} ms`, false, () =>
+          answers?.timedOut(effect.to, system.now()),
+        )
       else
         fail(`${effect.to} answered, but its state stopped arriving or arrived too slowly; check the link to it`, true)
       stream.destroy()
@@ -479,8 +491,11 @@ export class Streams {
       if (effect.expectReply) stream.destroy()
       report()
     }
-    const fail = (reason: string, isRejected = false): void =>
-      finish(() => this.#fail(effect, true, reason, { isRejected }))
+    const fail = (reason: string, isRejected = false, record = (): void => answers?.hungUp(effect.to)): void =>
+      finish(() => {
+        record()
+        this.#fail(effect, true, reason, { isRejected })
+      })
     const read = (): void => {
       const result = reader.step()
       if (!reader.isExpanding) return conclude(result)
@@ -501,7 +516,9 @@ export class Streams {
         // Deno can report the reset that follows a rejected certificate as a normal end.
         const tlsHint =
           stream.usesTls && transfer.receivedBytes === 0 ? ", or reject this member's TLS certificate" : ''
-        fail(unreadableAnswer(effect.to, refusal) + tlsHint, transfer.receivedBytes > 0)
+        const reason = unreadableAnswer(effect.to, refusal) + tlsHint
+        if (isKeyMismatch(refusal)) fail(reason, true, () => answers?.mismatched(effect.to, reason))
+        else fail(reason, transfer.receivedBytes > 0)
       }
     }
     signal.addEventListener('abort', () => finish(() => stream.destroy()), { once: true })
@@ -554,9 +571,18 @@ export class Streams {
 
   #reply(effect: EffectOf<'open-stream'>, message: StreamMessage): void {
     this.#counters.messagesIn.add(`stream-${message.type}`)
-    if (this.#network.isOwn(message)) return this.#fail(effect, true, ledBack(effect.to), { reachedSelf: true })
+    if (this.#network.isOwn(message)) {
+      this.#answersFor(effect)?.ledBack(effect.to)
+      return this.#fail(effect, true, ledBack(effect.to), { reachedSelf: true })
+    }
+    this.#answersFor(effect)?.replied(effect.to, message)
     this.#network.compareClocks(message, effect.to)
     this.#done({ kind: 'stream-reply', exchange: effect.exchange, message })
+  }
+
+  /** Returns where to record the result of a stream, if it belongs to a join. */
+  #answersFor({ message }: EffectOf<'open-stream'>): SeedAnswers | undefined {
+    return message.type === 'push-pull' && message.join ? this.answers : undefined
   }
 
   #done(input: Extract<Input, { readonly kind: 'stream-reply' | 'stream-done' }>): void {

@@ -77,7 +77,8 @@ export interface KnownMembers {
 
 export interface SilentAddresses {
   readonly timers: Timers
-  isDialling(address: string): boolean
+  /** Whether the contact with an address has shown no progress that the join has to wait for. */
+  isSilent(address: string): boolean
   /** Whether these outcomes are enough to end the join. */
   areEnough(outcomes: readonly SeedOutcome[]): boolean
 }
@@ -326,7 +327,7 @@ class Contacts {
   /** Resolves once the join no longer waits for a dial. The contact continues in the background. */
   async #skipIfSilent(
     address: string,
-    { timers, isDialling, areEnough }: SilentAddresses,
+    { timers, isSilent, areEnough }: SilentAddresses,
     freeSlot: () => void,
     ended: AbortSignal,
     graceFromMs: number = timers.now(),
@@ -334,7 +335,7 @@ class Contacts {
     const untilMs = graceFromMs + DIAL_GRACE_MS
     while (!ended.aborted) {
       await pause(timers, DIAL_HEAD_START_MS, ended)
-      if (!isDialling(address)) continue
+      if (!isSilent(address)) continue
       freeSlot()
       if (timers.now() >= untilMs && areEnough([...this.outcomes.values()])) break
     }

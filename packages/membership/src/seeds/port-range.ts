@@ -92,6 +92,11 @@ export class PortRangeJoiner {
     return this.peersAt(address).length > 0
   }
 
+  /** Returns whether an address is in the range, on a host with a live member, which may be the local one. */
+  isLiveHost(address: string): boolean {
+    return this.#isInRange(address) && this.isLive(address)
+  }
+
   /** Expands seed addresses into the addresses to retry: the whole range on each host without a live member. */
   retryAddresses(addresses: readonly string[]): readonly string[] {
     const missing = addresses.filter((address) => this.#isInRange(address) && !this.isLive(address))

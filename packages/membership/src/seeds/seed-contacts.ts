@@ -13,6 +13,7 @@ import { NEVER } from '../table/deadlines.ts'
 import type { Input, JoinCommand, SeedOutcome } from '../types/inputs-effects.ts'
 import type { Member } from '../types/members.ts'
 import { MAX_SEED_ADDRESSES } from '../types/tuning.ts'
+import { AwaitedSeeds } from './awaited-seeds.ts'
 import { type JoinResult, joinSeeds, type KnownMembers, type SilentAddresses } from './join-seeds.ts'
 import { PortRangeJoiner } from './port-range.ts'
 import { RememberedSeeds } from './remembered-seeds.ts'
@@ -25,7 +26,7 @@ type JoinReason = Pick<JoinCommand, 'purpose' | 'history'>
 export interface ListeningMember {
   readonly machine: Machine
   readonly listening: Listening
-  readonly streams: Pick<Streams, 'isDialling' | 'isJoining' | 'isTransferringState'>
+  readonly streams: Pick<Streams, 'answers' | 'isDialling' | 'isJoining' | 'isTransferringState' | 'unansweredSinceMs'>
   readonly admission: Admission
   readonly counters: Counters
   input(input: Input): void
@@ -51,6 +52,7 @@ export interface JoinOptions {
 
 export class SeedContacts {
   readonly addresses: SeedAddresses
+  readonly awaited: AwaitedSeeds
   /** Whether a join has ever found another live member with this member's name. */
   hasMetNameHolder: boolean = false
   readonly #system: MemberlistSettings['system']
@@ -89,6 +91,16 @@ export class SeedContacts {
           // The member has left or closed meanwhile.
           .then(onOutcome, () => onOutcome({ address: to, ok: false, reason: `${to} was not contacted` })),
     })
+    this.awaited = new AwaitedSeeds({
+      answers: member.streams.answers,
+      unansweredSinceMs: (to) => member.streams.unansweredSinceMs(to),
+      isLivePeer,
+      ask: async (to) => {
+        if (member.streams.isJoining(to)) return
+        // The member may have left or closed meanwhile.
+        await this.#contact(to, { signal: undefined, purpose: 'round' }).then(changed, () => {})
+      },
+    })
     this.#remembered = new RememberedSeeds({
       counters,
       intervalMs,
@@ -102,6 +114,28 @@ export class SeedContacts {
     })
   }
 
+  /** Whether a joined member has sent its store. */
+  get isSupplied(): boolean {
+    return this.#member.machine.isSupplied
+  }
+
+  /** Returns the addresses of seeds, except this member's own. A port range on a host with a live member has none. */
+  othersAmong(seeds: Iterable<string>): string[] {
+    const addresses = new Set([...seeds].flatMap((seed) => this.#remembered.addressesOf(seed)))
+    return [...addresses].filter((address) => !(this.#range?.isLiveHost(address) || this.#isOwnEndpoint(address)))
+  }
+
+  /** Returns the reasons of the seeds' addresses that have answered with another key, if they are over half. */
+  keyMismatches(seeds: ReadonlySet<string>): string[] {
+    const answers = this.othersAmong(seeds).map((address) => this.#member.streams.answers.get(address))
+    const reasons = answers.flatMap((answer) => answer?.keyMismatch ?? [])
+    // A name without an address may be that of a member that has yet to start.
+    const isUnlisted = (seed: string): boolean =>
+      this.#remembered.addressesOf(seed).length === 0 || (this.#range !== undefined && this.isSeedAlive(seed))
+    const count = answers.filter((answer) => !answer?.isSelf).length + [...seeds].filter(isUnlisted).length
+    return reasons.length > count / 2 ? reasons : []
+  }
+
   /** Throws `CONFIG_INVALID` if a seed is beyond loopback, and no option says who may join. */
   assertAdmitted(seeds: readonly string[]): void {
     const problems = refusedSeeds(this.#member.admission, 'join', seeds)
@@ -113,13 +147,17 @@ export class SeedContacts {
     const { signal, areEnough, skipsKnown } = options
     const { streams } = this.#member
     this.#remembered.add(seeds, this.#system.now())
+    // A seed that has accepted the connection may be the only one with the store, until a joined member supplies it.
+    const isSilent = (to: string): boolean =>
+      streams.isDialling(to) ||
+      (skipsKnown === true && this.isSupplied && !streams.answers.get(to) && streams.unansweredSinceMs(to) !== NEVER)
     const host = {
       resolver: this.#resolver,
       defaultPort: this.#defaultPort,
       resolved: (seed: string, addresses: readonly string[]) => this.#remembered.resolved(seed, addresses),
       contact: (address: string) => this.#contact(address, options),
       isTransferringState: (address: string) => streams.isTransferringState(address),
-      silent: areEnough && { timers: this.#system, isDialling: (to: string) => streams.isDialling(to), areEnough },
+      silent: areEnough && { timers: this.#system, isSilent, areEnough },
       known: skipsKnown && areEnough ? this.#knownMembers(areEnough, signal) : undefined,
     }
     return this.#range?.join(seeds, host, signal) ?? joinSeeds(seeds, host, signal)

@@ -15,8 +15,9 @@ import { notStarted } from '../errors.ts'
 import { MemberlistConfigError, type MemberlistSettings } from '../options/options.ts'
 import { NEVER } from '../table/deadlines.ts'
 import type { Member } from '../types/members.ts'
-import type { SeedStatus } from '../types/parts.ts'
+import type { Parts, SeedStatus } from '../types/parts.ts'
 import { type MemberProblem, nameInUse } from '../types/problems.ts'
+import { type AwaitedSeed, Cause, causeOf } from './awaited-seeds.ts'
 import { type JoinedSeed, type JoinResult, noAnswer, type SilentAddresses } from './join-seeds.ts'
 import { type JoinOptions, type ListeningMember, SeedContacts } from './seed-contacts.ts'
 import { type JoinFailure, planWithoutRounds, type SeedPlan } from './seed-plan.ts'
@@ -30,7 +31,14 @@ const NAME_CONFLICT_WAIT_MS = 250
 const RETRY_MS = 500
 /** How long a required join is retried if no seed has answered. It outlasts a brief failure of a seed or a proxy. */
 const UNANSWERED_MS = 1000
+/** How long a start waits for the holder of its name to go, which may be its predecessor in the middle of a leave. */
+const NAME_RELEASE_MS = 3000
+/** How long a start waits for awaited seeds if no `joinTimeoutMs` is set, and the longest pause between requests. */
+const AWAIT_MS = 10_000
+const AWAIT_POLL_MS = 10
 const STATE_POLL_MS = 50
+/** Addresses whose reasons a failure for another key lists. */
+const MAX_KEY_REASONS = 3
 /**
  * Delay before the seeds are examined after a change. Without it, the check of a suspect seed would fall due together
  * with the end of the suspicion, and dial a member that is about to be declared dead.
@@ -48,11 +56,13 @@ interface LocalMember {
   readonly settings: MemberlistSettings
   readonly address: string
   readonly portRange: PortRange | undefined
+  readonly parts: Pick<Parts, 'store'>
   readonly hasMerged: boolean
   readonly isFetchingState: boolean
   members(): readonly Member[]
   peerNames(): readonly string[]
   problems(): readonly MemberProblem[]
+  forgetNameConflict(): void
 }
 
 /**
@@ -75,6 +85,8 @@ export class Seeds {
   /** The latest result of each seed. Invariant: after a join, it has only seeds that `#plan` lists. */
   readonly #results = new Map<string, JoinedSeed>()
   #hasJoined = false
+  /** Whether the member has joined, and merged the state that it was supplied with. */
+  #canSupply = false
   #hasHadSeeds = false
   #hasReachedSeed = false
   /** Whether one of the seeds resolves to this member. */
@@ -84,6 +96,9 @@ export class Seeds {
   /** The listed seeds that have led back to this member: load balancers, and loopback aliases. */
   readonly #ownSeeds = new Set<string>()
   #joinsInFlight = 0
+  /** The joins in flight that contact the plan's seeds for the first time. Any of them may have the store. */
+  #firstContacts = 0
+  #isStarting = false
 
   // Invariant: each time is `NEVER` while its round is in flight, so the rounds of one kind never overlap.
   #scheduledAt = NEVER
@@ -107,18 +122,41 @@ export class Seeds {
   }
 
   /**
-   * True once the member has joined a seed, or a member that started before it, and the state has arrived. A member
-   * without seeds counts as joined, and so does one that is its own only seed, or has reached only itself through a
-   * load balancer for `joinTimeoutMs`.
+   * True once the member has its cluster's store: it has joined a seed, or a member that started before it, and the
+   * state has arrived. Unless that came from a joined member, no seed may be awaited. A member without seeds counts as
+   * joined, and so does one that is its own only seed, or has reached only itself through a load balancer for
+   * `joinTimeoutMs`.
    */
   get joined(): boolean {
     const { join, requireJoin, joinTimeoutMs } = this.#plan
     if (this.#hasJoined || join.isEmpty) return true
     // mutant: state-arrived
     if (this.isNameInUse || this.#member.isFetchingState) return false
+    if (this.#firstContacts > 0 || this.#awaited().length > 0) return false
     const isOnlyReplica = !requireJoin && this.#system.now() >= this.#behindSeedSinceMs + joinTimeoutMs
     this.#hasJoined = isOnlyReplica || (this.#member.hasMerged && this.#isInSeedsCluster()) || this.#isOnlySeed()
     return this.#hasJoined
+  }
+
+  /** Whether {@link joined} has been true for a member with seeds. It decides nothing anew. */
+  get hasEverJoined(): boolean {
+    return this.#hasJoined
+  }
+
+  /** What push/pulls tell other members: 0 if this one can supply the store, and otherwise why not. */
+  get unjoined(): number {
+    if (this.#canSupply || this.#plan.join.isEmpty) return 0
+    const isSupplied = this.#contacts?.isSupplied === true
+    // The first round of a member that has been supplied may merely be waiting for other seeds.
+    if (this.joined || (isSupplied && this.#member.hasMerged && this.#isInSeedsCluster())) {
+      if (isSupplied && this.#member.parts.store?.isMergingState) return Cause.starting
+      this.#canSupply = this.#hasJoined
+      return 0
+    }
+    const [nearest] = this.#awaited()
+    if (nearest) return nearest.unjoined
+    const isJoining = this.#firstContacts + this.#joinsInFlight > 0 || this.#member.isFetchingState
+    return isJoining || (this.#awaitsFirstPeer && !this.#isAlone) ? Cause.starting : Cause.stranded
   }
 
   /** Whether the member has not joined, because another live member has its name. */
@@ -189,36 +227,77 @@ export class Seeds {
 
   /** Runs the first round, and repeats it for a while if the plan requires a join. See `SeedJoiner.joinFirst`. */
   async joinFirst(): Promise<JoinFailure | undefined> {
-    const { join, requireJoin, joinTimeoutMs, joinMinNodes } = this.#plan
-    const { signal } = this.#stopped
-    if (!this.#hasTargets && requireJoin)
+    if (!this.#hasTargets && this.#plan.requireJoin)
       throw new MemberlistConfigError([
         { path: 'requireJoin', message: 'needs at least one seed in join; to start a new cluster, omit it' },
       ])
-    if (!this.#hasTargets) return
-    const untilMs = this.#system.now() + joinTimeoutMs
-    let reachedCount = await this.#round('first')
+    if (!this.#hasTargets) return // mutant: join-at-start
+    this.#isStarting = true
+    return this.#joinFirst().finally(() => (this.#isStarting = false))
+  }
+
+  async #joinFirst(): Promise<JoinFailure | undefined> {
+    const { join, requireJoin, joinTimeoutMs, joinMinNodes } = this.#plan
+    const { signal } = this.#stopped
+    const untilMs = this.#system.now() + (Number.isFinite(joinTimeoutMs) ? joinTimeoutMs : AWAIT_MS)
+    let reachedCount = await this.#contactFirst(() => this.#round('first'))
     const retryUntilMs = this.#system.now() + UNANSWERED_MS
     for (;;) {
+      if (this.#nameFailure()) reachedCount = await this.#outlastNameHolder()
+      const failure = this.#nameFailure() ?? this.#keyFailure()
+      if (failure) return failure
       // A member whose state is still arriving has been reached, unless the transfer breaks off.
       const transferringCount = Number(this.#member.isFetchingState)
+      await this.#awaitSeeds(untilMs, signal)
       await this.#awaitState()
-      if (!requireJoin) return
+      if (!requireJoin) return this.#nameFailure()
       if (!this.#isAlone) reachedCount = this.joined ? Math.max(reachedCount + transferringCount, 1) : 0
       const leftMs = untilMs - this.#system.now() - RETRY_MS
       // Replicas that start together behind a load balancer would otherwise each give up before the next one listens.
       const mayAnswerSoon = this.#behindSeedSinceMs !== NEVER || this.#system.now() < retryUntilMs
       const isWorthRetrying = (reachedCount === 0 && mayAnswerSoon) || this.#member.members().length > 1
-      if (this.joined || this.isNameInUse || signal.aborted || leftMs < RETRY_MS || !isWorthRetrying) break
+      if (this.joined || signal.aborted || leftMs < RETRY_MS || !isWorthRetrying) break
       await pause(this.#system, RETRY_MS, signal)
       reachedCount = await this.#round('first', leftMs)
     }
-    const isInUse = this.status().some(({ code }) => code === 'NAME_IN_USE')
     // `joinMinNodes` does not apply without seeds, because the first member of a port range has no peer to join.
-    if (isInUse || (!join.isEmpty && reachedCount < joinMinNodes)) return this.#failure()
+    if (!join.isEmpty && reachedCount < joinMinNodes) return this.#nameFailure() ?? this.#failure()
     if (!this.#isAlone) await pause(this.#system, NAME_CONFLICT_WAIT_MS, signal)
-    const problem = this.#member.problems().find(({ code }) => code === nameInUse.code)
-    return problem && { code: 'NAME_IN_USE', message: problem.message, seeds: this.status() }
+    return this.#nameProblem()
+  }
+
+  async #contactFirst<Result>(join: () => Promise<Result>): Promise<Result> {
+    this.#firstContacts++
+    return join().finally(() => this.#firstContacts--)
+  }
+
+  /** Repeats the first round for a while, until the name is free. Returns the number of members reached. */
+  async #outlastNameHolder(): Promise<number> {
+    const { signal } = this.#stopped
+    const untilMs = this.#system.now() + Math.min(NAME_RELEASE_MS, this.#plan.joinTimeoutMs)
+    while (this.#system.now() < untilMs && !signal.aborted) {
+      await pause(this.#system, RETRY_MS, signal)
+      const reachedCount = await this.#round('first')
+      if (this.#nameFailure()) continue
+      this.#member.forgetNameConflict()
+      return reachedCount
+    }
+    return 0
+  }
+
+  /** Waits while a seed is silent, or says that it is about to join. */
+  async #awaitSeeds(untilMs: number, signal: AbortSignal): Promise<void> {
+    const mayAnswer = (seed: AwaitedSeed): boolean => causeOf(seed) !== Cause.stranded
+    while (this.#system.now() < untilMs && !signal.aborted && this.#awaited().some(mayAnswer))
+      await pause(this.#system, AWAIT_POLL_MS, signal)
+  }
+
+  #awaited(): readonly AwaitedSeed[] {
+    const contacts = this.#contacts
+    if (!contacts || this.#hasJoined || contacts.isSupplied || this.isNameInUse) return []
+    const { join, joinTimeoutMs } = this.#plan
+    const addresses = contacts.othersAmong(join.seeds)
+    return contacts.awaited.among(addresses, this.#isAmongSeeds, joinTimeoutMs, this.#system.now())
   }
 
   /** Starts the background rounds of the plan, which continue until {@link stop}. */
@@ -243,8 +322,12 @@ export class Seeds {
   async join(seeds: readonly string[], signal: AbortSignal | undefined, skipsSilent: boolean): Promise<JoinResult> {
     this.#contacts?.assertAdmitted(seeds)
     if (!this.#hasJoiner && seeds.length > 0) this.#plan = planWithoutRounds(seeds, this.#plan.logger)
-    const result = await this.#join(seeds, { signal, areEnough: skipsSilent ? this.#areEnough(1) : undefined })
-    if (!this.#hasJoiner) this.#record(seeds, result, signal?.aborted)
+    const options = { signal, areEnough: skipsSilent ? this.#areEnough(1) : undefined }
+    if (this.#hasJoiner) return this.#join(seeds, options)
+    const untilMs = this.#system.now() + AWAIT_MS
+    const result = await this.#contactFirst(() => this.#join(seeds, options))
+    this.#record(seeds, result, signal?.aborted)
+    if (skipsSilent) await this.#awaitSeeds(untilMs, AbortSignal.any([this.stopped, signal ?? this.stopped]))
     return result
   }
 
@@ -267,7 +350,7 @@ export class Seeds {
   stop(): void {
     this.#scheduledAt = this.#periodicAt = NEVER
     this.#awaitsFirstPeer = false
-    this.#warnings.stop(!this.#member.hasMerged && !this.#isAmongSeeds)
+    this.#warnings.stop(!this.#member.hasMerged && !this.#isAmongSeeds && !this.isNameInUse)
     detached(() => this.#stopped.abort())
   }
 
@@ -327,7 +410,10 @@ export class Seeds {
     if (now >= this.#scheduledAt) void this.#runScheduled(now)
     if (now >= this.#periodicAt) void this.#runPeriodic()
     contacts.addresses.minPauseMs = this.#plan.joinRetry?.minBackoffMs ?? 0
-    this.#arm(Math.min(contacts.runDue(now), this.#warnings.reportDue(now), this.#scheduledAt, this.#periodicAt))
+    const mayAsk =
+      this.#firstContacts === 0 && !this.stopped.aborted && (this.#isStarting || contacts.addresses.isEnabled)
+    const askAt = contacts.awaited.askDue(mayAsk ? this.#awaited() : [], AWAIT_MS, now)
+    this.#arm(Math.min(contacts.runDue(now), askAt, this.#warnings.reportDue(now), this.#scheduledAt, this.#periodicAt))
   }
 
   async #runPeriodic(): Promise<void> {
@@ -465,8 +551,9 @@ export class Seeds {
     this.#results.set(seed, result)
     if (result.ok || result.isSelf || result.isTransferring) this.#warnings.joined(seed)
     else if (mayWarn && result.nameHolder === undefined) this.#warnings.failed(result, this.#system.now())
-    // Membership logs a name conflict itself, but a joiner may have another logger.
-    else if (mayWarn && this.#hasJoiner) this.#warnings.failed({ ...result, isRejected: true }, this.#system.now())
+    // Membership logs a name conflict itself, but a joiner may have another logger. A start rejects instead.
+    else if (mayWarn && this.#hasJoiner && !this.#isStarting)
+      this.#warnings.failed({ ...result, isRejected: true }, this.#system.now())
     if (!result.ok && result.reachedSelf) this.#ownSeeds.add(seed)
     if (!result.ok && result.isSelf) this.#warnOfOwnSeed(seed)
     this.#callBack(() => this.#plan.onOutcome?.(statusOf(result)))
@@ -520,11 +607,33 @@ export class Seeds {
     return this.#hasJoiner && !this.#ownSeeds.has(seed) ? this.hasJoinedSeed(seed) : this.#member.hasMerged
   }
 
+  #nameFailure(): JoinFailure | undefined {
+    if (this.#lastStatus().some(({ code }) => code === 'NAME_IN_USE')) return this.#failure()
+    // The holder may be in the local port range, which is no seed.
+    return this.isNameInUse ? this.#nameProblem() : undefined
+  }
+
+  #nameProblem(): JoinFailure | undefined {
+    const problem = this.#member.problems().find(({ code }) => code === nameInUse.code)
+    return problem && { code: 'NAME_IN_USE', message: problem.message, seeds: this.status() }
+  }
+
+  #keyFailure(): JoinFailure | undefined {
+    const reasons = this.#contacts!.keyMismatches(this.#plan.join.seeds).slice(0, MAX_KEY_REASONS)
+    if (reasons.length === 0) return undefined
+    const what = 'most seeds answered with another key; give this member the same encryption keys, or correct its seeds'
+    return { code: 'JOIN_FAILED', message: `${what}: ${reasons.join('; ')}`, seeds: this.status() }
+  }
+
   #failure(): JoinFailure {
     const seeds = this.status()
     const inUse = seeds.find(({ code }) => code === 'NAME_IN_USE')
     if (inUse) return { code: 'NAME_IN_USE', message: inUse.reason!, seeds }
-    const success = this.joined || this.#isAlone ? 'was joined' : 'answered, but the state did not arrive'
+    const isWaiting = this.#awaited().some(({ unjoined }) => unjoined !== Cause.stranded)
+    const lack = isWaiting
+      ? 'answered, but has not joined the cluster itself'
+      : 'answered, but the state did not arrive'
+    const success = this.joined || this.#isAlone ? 'was joined' : lack
     const reasons = seeds.map(({ seed, reason }) => reason ?? `${seed} ${success}`).join('; ')
     const what = this.joined
       ? `fewer than ${this.#plan.joinMinNodes} members could be joined`

@@ -67,8 +67,8 @@ it('skips ports that another program holds for TCP or for UDP alone', async () =
   expect(warnings).toEqual([])
 })
 
-it('refuses a second worker with the same name under requireJoin', async () => {
-  const { start } = await host(4, { name: 'app', requireJoin: true })
+it('refuses a second worker with the same name', async () => {
+  const { start } = await host(4, { name: 'app' })
   await start()
   await expect(start()).rejects.toMatchObject({ code: 'NAME_IN_USE' })
 })

@@ -76,6 +76,21 @@ describe('a peer with mismatched settings', () => {
     expect(node.members()).toHaveLength(1)
     expect(await peer.members()).toHaveLength(1)
   })
+
+  it.for([
+    ['another key', [theirKey], { encryptionKeys: [ourKey] }],
+    ['no key', [], { encryptionKeys: [ourKey] }],
+    ['a key that we lack', [theirKey], {}],
+    ['only our second key', [theirKey], { encryptionKeys: [ourKey, theirKey] }],
+    ['a key that we do not use yet', [theirKey], { encryptionKeys: [theirKey], gossipVerifyOutgoing: false }],
+    ['no key, while we accept plaintext', [], { encryptionKeys: [ourKey], gossipVerifyIncoming: false }],
+  ] as const)('fails our start if it is the seed, and has %s', async ([, secretKeys, ours]) => {
+    await using peer = await MemberlistPeer.start({ name: 'go-1', secretKeys })
+    await expect(ourNode('ts-1', { kvTraffic: false, join: [peer.address], ...ours })).rejects.toMatchObject({
+      code: 'JOIN_FAILED',
+      message: expect.stringContaining('answered with another key'),
+    })
+  })
 })
 
 describe('a peer that changes its key alone', () => {

@@ -48,7 +48,7 @@ describe('a node reports', () => {
 
   it.each<[string, NodeOptions]>([
     ['an invalid seed', { join: [() => ['dns+no-port.test']] }],
-    ['a seed with another key', { encryptionKeys: keyOf(2) }],
+    ['one of two seeds with another key', { encryptionKeys: keyOf(2), join: ['10.0.0.1:7946', NOBODY] }],
   ])('%s at once', async (_, options) => {
     const cluster = new Cluster()
     const seed = await cluster.start('seed', undefined, { encryptionKeys: keyOf(1) })

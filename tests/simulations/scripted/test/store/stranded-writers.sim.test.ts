@@ -29,7 +29,10 @@ describe.each(['direct', 'gossip'] as const)('with %s replication', (replication
   it.each<[string, NodeOptions]>([
     ['an outdated seed', { join: ['10.0.9.9:7946'] }],
     ['a wrong label', { label: 'other' }],
-    ['a wrong key', { encryptionKeys: [new Uint8Array(16)] }],
+    [
+      'a wrong key and a spare seed',
+      { encryptionKeys: [new Uint8Array(16)], join: ['10.0.0.1:7946', '10.0.9.9:7946'] },
+    ],
     ['an unresolvable name', { join: ['dns+gone.internal:7946'] }],
     ['a provider that lists nobody', { join: [() => []] }],
   ])('a job with %s waits, and its leave closes and rejects', async (_, options) => {

@@ -1,0 +1,66 @@
+/** What the addresses that joins have contacted did with their connections. */
+import type { StreamMessage } from '@hearsay/wire'
+
+/** Addresses whose answers are kept. The oldest are forgotten first. */
+const MAX_SEED_ANSWERS = 10_000
+
+/** Matches the errors with which memberlist, and hearsay, answer a request that has another key or none. */
+const KEY_ERROR = /decrypt|is (not )?encrypted/i
+
+export interface SeedAnswer {
+  /** The `unjoined` of the latest push/pull reply that had one. */
+  readonly unjoined?: number | undefined
+  /** Set if a joined member has replied without its application state. */
+  readonly isJoined?: boolean | undefined
+  /** When a connection last timed out without a reply. */
+  readonly silentAtMs?: number | undefined
+  /** The failure reason, if the latest reply showed another encryption key. */
+  readonly keyMismatch?: string
+  /** Set if only the local member has replied. */
+  readonly isSelf?: true
+}
+
+export class SeedAnswers {
+  readonly #byAddress = new Map<string, SeedAnswer>()
+
+  get(address: string): SeedAnswer | undefined {
+    return this.#byAddress.get(address)
+  }
+
+  replied(address: string, reply: StreamMessage): void {
+    if (reply.type === 'error' && KEY_ERROR.test(reply.error))
+      return this.mismatched(address, `${address} refused: ${reply.error}`)
+    if (reply.type !== 'push-pull' || !(reply.unjoined || reply.membersOnly)) return this.forget(address)
+    // Behind a load balancer, one backend's reply says nothing about another.
+    const { silentAtMs, unjoined } = this.get(address) ?? {}
+    this.#set(address, { silentAtMs, unjoined: reply.unjoined ?? unjoined, isJoined: !reply.unjoined })
+  }
+
+  mismatched(address: string, keyMismatch: string): void {
+    this.#set(address, { keyMismatch })
+  }
+
+  ledBack(address: string): void {
+    if (!this.get(address)) this.#set(address, { isSelf: true })
+  }
+
+  timedOut(address: string, now: number): void {
+    this.#set(address, { silentAtMs: now, isJoined: this.get(address)?.isJoined })
+  }
+
+  /** A member whose transfer breaks off still has the store, whereas a proxy hangs up for a program that is gone. */
+  hungUp(address: string): void {
+    if (this.get(address)?.isJoined) this.#set(address, { isJoined: true })
+    else this.forget(address)
+  }
+
+  forget(address: string): void {
+    this.#byAddress.delete(address)
+  }
+
+  #set(address: string, answer: SeedAnswer): void {
+    this.#byAddress.delete(address)
+    this.#byAddress.set(address, answer)
+    if (this.#byAddress.size > MAX_SEED_ANSWERS) this.#byAddress.delete(this.#byAddress.keys().next().value!)
+  }
+}
