@@ -55,6 +55,8 @@ export class SeedContacts {
   readonly awaited: AwaitedSeeds
   /** Whether a join has ever found another live member with this member's name. */
   hasMetNameHolder: boolean = false
+  /** The failure reason, if the latest join found one. That may be in the local port range, which is no seed. */
+  nameConflict: string | undefined
   readonly #system: MemberlistSettings['system']
   readonly #member: ListeningMember
   readonly #isOwnEndpoint: (address: string) => boolean
@@ -146,6 +148,7 @@ export class SeedContacts {
   join(seeds: readonly string[], options: JoinOptions): Promise<JoinResult> {
     const { signal, areEnough, skipsKnown } = options
     const { streams } = this.#member
+    this.nameConflict = undefined
     this.#remembered.add(seeds, this.#system.now())
     // A seed that has accepted the connection may be the only one with the store, until a joined member supplies it.
     const isSilent = (to: string): boolean =>
@@ -229,7 +232,10 @@ export class SeedContacts {
     if (failure && sharesRetries) return failure
     this.addresses.postpone(address, this.#system.now())
     const outcome = await this.#member.join(address, signal, { purpose })
-    this.hasMetNameHolder ||= !outcome.ok && outcome.nameHolder !== undefined
+    if (!outcome.ok && outcome.nameHolder !== undefined) {
+      this.hasMetNameHolder = true
+      this.nameConflict = outcome.reason
+    }
     return outcome
   }
 

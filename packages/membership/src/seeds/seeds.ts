@@ -263,7 +263,8 @@ export class Seeds {
     // `joinMinNodes` does not apply without seeds, because the first member of a port range has no peer to join.
     if (!join.isEmpty && reachedCount < joinMinNodes) return this.#nameFailure() ?? this.#failure()
     if (!this.#isAlone) await pause(this.#system, NAME_CONFLICT_WAIT_MS, signal)
-    return this.#nameProblem()
+    const problem = this.#member.problems().find(({ code }) => code === nameInUse.code)
+    return problem && { code: 'NAME_IN_USE', message: problem.message, seeds: this.status() }
   }
 
   async #contactFirst<Result>(join: () => Promise<Result>): Promise<Result> {
@@ -608,14 +609,8 @@ export class Seeds {
   }
 
   #nameFailure(): JoinFailure | undefined {
-    if (this.#lastStatus().some(({ code }) => code === 'NAME_IN_USE')) return this.#failure()
-    // The holder may be in the local port range, which is no seed.
-    return this.isNameInUse ? this.#nameProblem() : undefined
-  }
-
-  #nameProblem(): JoinFailure | undefined {
-    const problem = this.#member.problems().find(({ code }) => code === nameInUse.code)
-    return problem && { code: 'NAME_IN_USE', message: problem.message, seeds: this.status() }
+    const message = this.#contacts!.nameConflict
+    return message === undefined ? undefined : { code: 'NAME_IN_USE', message, seeds: this.status() }
   }
 
   #keyFailure(): JoinFailure | undefined {
