@@ -1,5 +1,5 @@
 // Goal: the log of a member that writes slowly stops growing, and still names the keys of the writes that it discards.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { MAX_LOGGED_AGE_MS, WriteLog } from '../src/sync/write-log.ts'
 
