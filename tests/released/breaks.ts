@@ -30,4 +30,6 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'start-with-another-key' },
   { changeset: 'start-with-a-name-in-use' },
   { changeset: 'joined-has-the-store' },
+  { changeset: 'ring-disposal-leaves' },
+  { changeset: 'ring-join-waits' },
 ]

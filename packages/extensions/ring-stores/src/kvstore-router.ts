@@ -93,6 +93,7 @@ export function routeKvstores(
     saved: (key, type) => storeOf(key).saved?.(key, type),
     remembered: (key) => storeOf(key).remembered?.(key) ?? [],
     adopt: (key, ...rest) => storeOf(key).adopt?.(key, ...rest),
+    whenDelivered: (key, signal) => storeOf(key).whenDelivered?.(key, signal),
     declare: (type) => gossip.declare?.(type),
     ringKeys: () => all.flatMap((store) => ringKeysOf(store).filter((key) => storeOf(key) === store)),
     start() {

@@ -189,6 +189,11 @@ export class MultiRingStore implements RingStore {
     for (const store of this.#stores.values()) store.adopt?.(...args)
   }
 
+  /** @internal */
+  whenDelivered(key: string, signal: AbortSignal): Promise<void> | undefined {
+    return this.#store.whenDelivered?.(key, signal)
+  }
+
   ringKeys(): readonly string[] {
     return [...new Set([this.#store, this.#formerPrimary].flatMap((store) => (store ? ringKeysOf(store) : [])))]
   }

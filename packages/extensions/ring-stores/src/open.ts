@@ -57,6 +57,7 @@ export function openRingStore(settings: KvstoreSettings, { gossip, logger }: Ope
     saved: (key, type) => store.saved?.(key, type),
     remembered: (key) => store.remembered?.(key) ?? [],
     adopt: (...args) => store.adopt?.(...args),
+    whenDelivered: (key, signal) => store.whenDelivered?.(key, signal),
     declare: (type) => store.declare?.(type),
     ringKeys: () => ringKeysOf(store),
     async load(key) {

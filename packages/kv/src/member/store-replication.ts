@@ -20,6 +20,7 @@ import type { KvDelegate, KvPeers } from '../types/delegate.ts'
 import { KvError } from '../types/errors.ts'
 import { invalidOptions } from '../types/options.ts'
 import { register } from '../values/register.ts'
+import { awaitDelivery } from './delivery.ts'
 import { ExpectedMembers } from './expected-members.ts'
 import type { StoreConnections, StoreMessaging } from './messaging-port.ts'
 import { isStorePair } from './shared-channel.ts'
@@ -114,6 +115,7 @@ export class StoreReplication implements Replication {
     store.useLimits(this.#support)
     store.member = this.#support.member
     store.shutdown = memberlist.shutdown
+    store.whenDelivered = async (_, signal) => store.link.peers && awaitDelivery(store.link.peers, memberlist, signal)
     this.#published = publishedState(store, memberlist)
     const publishing = publishingOf(this.#published, node ? 'node' : 'replication')
     this.publish = publishing.publish

@@ -44,6 +44,17 @@ export interface Batch {
   readonly onDelivered?: ((member: string) => void) | undefined
   /** Called when no delivery of the batch is in flight any more. */
   readonly onEnd?: (() => void) | undefined
+  /** Asks each direct recipient that is known to have a store for a receipt, so that its delivery ends after its merge. */
+  readonly awaitsMerge?: boolean | undefined
+  /** The tree keeps the batch's open deliveries in this set, and calls `onChange` when one is overdue or has ended. */
+  readonly open?: { readonly deliveries: Set<OpenDelivery>; readonly onChange: () => void } | undefined
+}
+
+/** A delivery whose reply is still expected. */
+export interface OpenDelivery {
+  readonly member: string
+  /** Whether other members depend on it. That ends when it is overdue, because its range is then reassigned. */
+  isRelayed: boolean
 }
 
 /** The progress of one batch at this member. */
@@ -177,18 +188,20 @@ export class BroadcastTree {
 
   #deliver(broadcast: Broadcast, member: string, options: DeliveryOptions): boolean {
     const { range, relayHops, onOverdue } = options
-    const { pairs, isRouted, isCatchUp, onReceipt } = broadcast.batch
-    const wantsReceipt = relayHops > 0 || onReceipt !== undefined || pairs.length >= LARGE_BATCH_BYTES
+    const { pairs, isRouted, isCatchUp, onReceipt, awaitsMerge, open } = broadcast.batch
+    const link = this.#links.find(member)
+    const wantsReceipt =
+      relayHops > 0 || onReceipt !== undefined || pairs.length >= LARGE_BATCH_BYTES || (awaitsMerge && link?.hasStore)
     if (wantsReceipt) this.#lastReceipt = (this.#lastReceipt % (FIRST_SYNC_ID - 1)) + 1
     const receipt = wantsReceipt ? this.#lastReceipt : 0
     // Do not wait for a member that is known to be slow, because that would delay this relay's receipt to the upstream
     // sender.
-    const link = this.#links.find(member)
     let isAwaited = !link?.isStalled && !link?.isWindowFull
     const finishWaiting = (): void => {
       if (isAwaited) stopAwaiting(broadcast)
       isAwaited = false
     }
+    const delivery: OpenDelivery = { member, isRelayed: relayHops > 0 }
     const isSent = this.#links.send(member, {
       payload: encodeBatch(pairs, { isWhole: false, isRouted, isCatchUp, receipt, range }),
       receipt,
@@ -196,15 +209,22 @@ export class BroadcastTree {
       onOverdue: (isAcknowledged) => {
         onOverdue?.(isAcknowledged)
         finishWaiting()
+        delivery.isRelayed = false
+        // A member without a store never sends the receipt of a relay.
+        if (isAcknowledged) open?.deliveries.delete(delivery)
+        open?.onChange()
       },
       onEnd: (answer, isAcknowledged) => {
         if (isAcknowledged && link?.hasStore) broadcast.batch.onDelivered?.(member)
         onReceipt?.(member, answer)
         finishWaiting()
         endDelivery(broadcast)
+        open?.deliveries.delete(delivery)
+        open?.onChange()
       },
     })
     if (!isSent) return false
+    open?.deliveries.add(delivery)
     broadcast.recipients.add(member)
     broadcast.inFlightCount++
     if (isAwaited) broadcast.awaitedCount++

@@ -13,7 +13,7 @@ import { FullStateReader, MAX_STATE_PAIRS } from '../replica/codec.ts'
 import type { ChangeSource } from '../replica/inputs-effects.ts'
 import type { ChangedPart, KvBroadcast, KvHost } from '../types/delegate.ts'
 import type { KvSystem } from '../types/system.ts'
-import { type Batch, BroadcastTree, MAX_LEAVES } from './broadcast-tree.ts'
+import { type Batch, BroadcastTree, MAX_LEAVES, type OpenDelivery } from './broadcast-tree.ts'
 import { RecentChanges } from './recent-changes.ts'
 
 /** Delay between batches, per receiving peer. Under load, many small messages cost more than a short wait. */
@@ -74,7 +74,7 @@ export interface DisseminationOptions {
 }
 
 export class Dissemination {
-  // Invariant: `#inFlight` ascends and stays below `#batchedCount`.
+  // Invariant: the keys of `#inFlight` ascend and stay below `#batchedCount`.
   readonly #options: DisseminationOptions
   readonly #links: PeerLinks
   readonly #tree: BroadcastTree
@@ -89,12 +89,14 @@ export class Dissemination {
   #requests: ConfirmationRequest[] = []
   /** Number of local changes that have been put into batches. */
   #batchedCount = 0
-  /** For each batch in flight, the number of local changes before it. In ascending order. */
-  readonly #inFlight = new Set<number>()
+  /** The open deliveries of each batch in flight, by the number of local changes before it. In ascending order. */
+  readonly #inFlight = new Map<number, ReadonlySet<OpenDelivery>>()
   /** The count of the write log after the latest batch. */
   #batchedWrites: number
-  /** The callers of {@link sent}. While there are any, local batches stay in flight until they are merged. */
-  readonly #whenSent = new Set<() => void>()
+  /** The pending waits for local changes. While there are any, local batches stay in flight until they are merged. */
+  readonly #waits = new Set<() => void>()
+  /** How many of them are calls of {@link sent}, which asks even a member of unknown kind for a receipt. */
+  #sentWaitCount = 0
   #flushedAt = Number.NEGATIVE_INFINITY
   #largeRepairEndsAt = Number.NEGATIVE_INFINITY
   #cancelFlush: Disarm | undefined
@@ -258,26 +260,59 @@ export class Dissemination {
    * Waits until none of the local changes so far is queued or in flight. Resolves to false if the wait is cut short.
    */
   async sent(signal?: AbortSignal): Promise<boolean> {
-    const count = this.#batchedCount + this.#outgoing.length
-    const hasSent = (): boolean => (this.#inFlight.values().next().value ?? this.#batchedCount) >= count
-    if (!hasSent() && !signal?.aborted && !this.#isClosed)
-      await new Promise<void>((resolve) => {
-        const check = (): void => {
-          if (!hasSent() && !signal?.aborted && !this.#isClosed) return
-          this.#whenSent.delete(check)
-          stopListening?.()
-          resolve()
-        }
-        const stopListening = signal && whenAborted(signal, check)
-        this.#whenSent.add(check)
-      })
-    return hasSent()
+    this.#sentWaitCount++
+    const hasSent = await this.#waitForBatches(() => true, signal)
+    this.#sentWaitCount--
+    return hasSent
+  }
+
+  /**
+   * Like {@link sent}, but waits only for the members that `isAwaited` selects, and for relays to report on their
+   * ranges. Call {@link checkWaits} when the selection may have changed.
+   */
+  delivered(isAwaited: (member: string) => boolean, signal: AbortSignal): Promise<boolean> {
+    return this.#waitForBatches(
+      (open) => open.values().some(({ member, isRelayed }) => isRelayed || isAwaited(member)),
+      signal,
+    )
+  }
+
+  /** Ends the waits that are over. */
+  readonly checkWaits = (): void => {
+    for (const check of this.#waits) check()
   }
 
   close(): void {
     this.#isClosed = true
     this.#cancelFlush?.()
-    for (const check of this.#whenSent) check()
+    this.checkWaits()
+  }
+
+  /** Waits until the local changes so far are in batches, none of which `isPending`. */
+  async #waitForBatches(
+    isPending: (open: ReadonlySet<OpenDelivery>) => boolean,
+    signal: AbortSignal | undefined,
+  ): Promise<boolean> {
+    const count = this.#batchedCount + this.#outgoing.length
+    const hasSent = (): boolean => {
+      for (const [before, open] of this.#inFlight) {
+        if (before >= count) break
+        if (isPending(open)) return false
+      }
+      return this.#batchedCount >= count
+    }
+    if (!hasSent() && !signal?.aborted && !this.#isClosed)
+      await new Promise<void>((resolve) => {
+        const check = (): void => {
+          if (!hasSent() && !signal?.aborted && !this.#isClosed) return
+          this.#waits.delete(check)
+          stopListening?.()
+          resolve()
+        }
+        const stopListening = signal && whenAborted(signal, check)
+        this.#waits.add(check)
+      })
+    return hasSent()
   }
 
   /**
@@ -342,32 +377,33 @@ export class Dissemination {
     const { system, gossip, log } = this.#options
     for (const { changes, pairs, positions } of packBatches(outgoing, system.wallNow())) {
       const before = this.#batchedCount
-      this.#inFlight.add(before)
+      const deliveries = new Set<OpenDelivery>()
+      this.#inFlight.set(before, deliveries)
       const [from, to] = [Math.max(this.#batchedWrites, log.lastUnbatched), changes.at(-1)!.writeCount]
       this.#batchedWrites = to
       this.#batchedCount += changes.length
       const requests = changes.map((each) => each.requests)
       const gossipable = changes.map(({ change }) => change)
-      const isAwaited = this.#whenSent.size > 0 || requests.some(({ length }) => length > 0)
+      const isAwaited = this.#sentWaitCount > 0 || requests.some(({ length }) => length > 0)
       const isGossiped = this.#links.hasGossipOnlyMember
       const batch: Batch = {
         pairs,
         isRouted: true,
         mayDetour: true,
         onReceipt: isAwaited ? settling(requests, positions) : undefined,
+        awaitsMerge: this.#waits.size > 0,
+        open: { deliveries, onChange: this.checkWaits },
         onUnreached: this.#fallback(pairs, () => {
           for (const change of gossipable)
             if (this.#recent.take(change.payload, system.now()) || !isGossiped) gossip(change)
         }),
         onDelivered: (member) => log.delivered(member, from, to),
-        onEnd: () => {
-          this.#inFlight.delete(before)
-          for (const check of this.#whenSent) check()
-        },
+        onEnd: () => this.#inFlight.delete(before),
       }
       const recipients = this.#tree.broadcast(batch, [this.#links.overlay.everyone])
       for (const own of requests) for (const request of own) if (!recipients.has(request.member)) unsent.push(request)
     }
+    this.checkWaits()
   }
 
   #forward(changes: readonly KvBroadcast[], members: readonly string[], isCatchUp: boolean): void {

@@ -74,7 +74,7 @@ import { type ReplicaRpc, replicaRpc } from '../requests/replica-requests.ts'
 import { RingSurvey } from '../requests/ring-survey.ts'
 import { nodeSystem, type RingSystem } from '../system.ts'
 import { type InstanceSlot, InstanceSlots, type RingHandles } from './instance-slots.ts'
-import { leaveRing } from './leave-within.ts'
+import { leaveOnDisposal, leaveRing } from './leave-within.ts'
 import { SettingsWatch } from './settings-watch.ts'
 
 /** Options of {@link Ring.replicas}. */
@@ -261,9 +261,12 @@ export class Ring {
 
   /**
    * Registers this instance and sends heartbeats, after waiting for any leave in progress. Resolves when the entry is
-   * in the ring in its final state. Rejects with {@link RingError} ALREADY_JOINED, OPTION_INVALID or CLOSED, with
-   * JOIN_FAILED if every write failed, or with NOT_JOINED if {@link leave} is called first. With `handover`, it
-   * resolves when the instance serves its data, or rejects with MOVE_BLOCKED, MOVE_FAILED or MOVE_UNSUPPORTED.
+   * in the ring in its final state, and the live members have it. It waits at most 3 s for a member that does not
+   * respond, and not for those that learn by gossip, such as Go members, or from etcd or Consul.
+   *
+   * Rejects with {@link RingError} ALREADY_JOINED, OPTION_INVALID or CLOSED, with JOIN_FAILED if every write failed, or
+   * with NOT_JOINED if {@link leave} is called first. With `handover`, it resolves when the instance serves its data,
+   * or rejects with MOVE_BLOCKED, MOVE_FAILED or MOVE_UNSUPPORTED.
    */
   join(options: JoinOptions = {}): Promise<void> {
     return cancellable(
@@ -301,6 +304,7 @@ export class Ring {
         if (!this.#options.isPartOfNode) this.#options.store.shutdown?.clients.add(this.#client)
         const cancel = () => void registration.leave({}).catch(() => {})
         await registration.joined.finally(signal && whenAborted(signal, cancel))
+        if (!options.skipsDelivery) await registration.whenKnown(signal)
       },
       'NOT_JOINED',
     )
@@ -344,8 +348,8 @@ export class Ring {
 
   /**
    * Changes this instance's state, for example from JOINING to ACTIVE after it has loaded its data. Resolves when the
-   * change is in the ring. Rejects with {@link RingError} NOT_JOINED, or STATE_CHANGE_REFUSED if the `classic`
-   * lifecycler does not allow the transition.
+   * live members have the change, like {@link join}. Rejects with {@link RingError} NOT_JOINED, or STATE_CHANGE_REFUSED
+   * if the `classic` lifecycler does not allow the transition.
    */
   setState(state: 'ACTIVE' | 'JOINING' | 'PENDING' | 'LEAVING'): Promise<void> {
     return cancellable(undefined, async () => {
@@ -362,8 +366,8 @@ export class Ring {
 
   /**
    * Sets the read-only flag. Shuffle shards then skip the instance, except in `all()` and in lookups with `since`. On
-   * the whole ring it keeps its keys and their writes. Resolves when the change is in the ring. Rejects with
-   * {@link RingError} NOT_JOINED.
+   * the whole ring it keeps its keys and their writes. Resolves when the live members have the change, like
+   * {@link join}. Rejects with {@link RingError} NOT_JOINED.
    */
   setReadOnly(readOnly: boolean): Promise<void> {
     return cancellable(undefined, async () => {
@@ -375,8 +379,8 @@ export class Ring {
 
   /**
    * Takes over the tokens, and therefore the keys, of a LEAVING instance that has handed its data to this one. Resolves
-   * when the change is in the ring. Rejects with {@link RingError} NOT_JOINED or INSTANCE_UNKNOWN, or INSTANCE_HEALTHY
-   * if that instance is not LEAVING.
+   * when the live members have the change, like {@link join}. Rejects with {@link RingError} NOT_JOINED or
+   * INSTANCE_UNKNOWN, or INSTANCE_HEALTHY if that instance is not LEAVING.
    */
   claimTokens(from: string): Promise<void> {
     return cancellable(undefined, async () => {
@@ -771,9 +775,13 @@ export class Ring {
     await this.#created?.close()
   }
 
-  /** The same as {@link close}. */
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.close()
+  /**
+   * Leaves the ring for at most 5 s if the instance has joined through this object, and then closes the object. A
+   * failure of the leave is logged.
+   */
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (this.#created?.isOver === false) await leaveOnDisposal(this, this.#options, this.#created.isLeaving)
+    await this.close()
   }
 
   #stored(): RingDesc {
@@ -800,8 +808,10 @@ export class Ring {
     return own.registration === undefined && this.#handles.hasDefaultId ? (this.#handles.slots.latest ?? own) : own
   }
 
-  #request(request: EntryRequest): Promise<void> {
-    return this.#requireRegistration().request(request)
+  async #request(request: EntryRequest): Promise<void> {
+    const registration = this.#requireRegistration()
+    await registration.request(request)
+    await registration.whenKnown()
   }
 
   #requireRegistration(): Registration {

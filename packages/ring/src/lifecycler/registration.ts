@@ -99,6 +99,8 @@ export class Registration {
   readonly #requests = new PendingRequests()
   /** Aborted when the time for shutdown hooks runs out. */
   #outOfTime = new AbortController()
+  /** Ends the waits for other members, on a leave and at the end. */
+  readonly #stopping = new AbortController()
   readonly #moves: InstanceMoves | undefined
   /** Set while the data is moved out, which precedes the leave of the entry. */
   #movingOut: Promise<void> | undefined
@@ -165,8 +167,20 @@ export class Registration {
     }
   }
 
+  /** Waits briefly until the live members have the entry as it is now. Resolves at once if the instance stops. */
+  async whenKnown(signal?: AbortSignal): Promise<void> {
+    const { store, key } = this.#options
+    const signals = [this.#stopping.signal, signal]
+    if (signals.some((each) => each?.aborted)) return
+    const ended = new AbortController()
+    const stops = signals.map((each) => each && whenAborted(each, () => ended.abort()))
+    await store.whenDelivered?.(key, ended.signal)
+    for (const stop of stops) stop?.()
+  }
+
   /** Resolves when the entry is removed, or LEAVING if it is kept. Rejects at that point if a hook has failed. */
   async leave({ signal, keepEntry, forgetTokens }: LeaveOptions): Promise<void> {
+    this.#stopping.abort()
     const outOfTime = () => detached(() => this.#outOfTime.abort())
     if (signal?.aborted) outOfTime()
     const stopListening = signal && whenAborted(signal, outOfTime)
@@ -440,6 +454,7 @@ export class Registration {
   #end(error: RingError | undefined): void {
     if (this.isOver) return
     this.#driver?.stop()
+    this.#stopping.abort()
     for (const unwatch of this.#unwatch) unwatch?.()
     this.#stopWatchingFirstMerge?.()
     this.#claim?.release()

@@ -76,6 +76,11 @@ export interface RingStore {
   readonly files?: { save(): Promise<boolean>; tokenStore(key: string, instanceId: string): object } | undefined
   /** @internal The shutdown of the member that replicates this store. */
   readonly shutdown?: MemberShutdown | undefined
+  /**
+   * @internal Resolves when the live members have this member's edits of the key so far, after 3 s, or on an abort.
+   * Absent from stores that cannot tell, such as etcd.
+   */
+  whenDelivered?(key: string, signal: AbortSignal): Promise<void> | undefined
   /** @internal The entries of other programs that may be outdated, and so justify no automatic edit. */
   remembered?(key: string): readonly string[]
   /** @internal The value in the member's snapshot, if some of its entries were not restored. */
@@ -338,8 +343,13 @@ export interface JoinOptions {
   readonly state?: 'ACTIVE' | 'JOINING' | 'PENDING' | undefined
   /** How long the tokens must remain free of conflicts before the join resolves. Default 0. */
   readonly observePeriodMs?: number | undefined
-  /** Cancels the join while it is pending, which then rejects with NOT_JOINED. */
+  /**
+   * Cancels the join, which then rejects with NOT_JOINED. If the instance has joined, and the call only waits for other
+   * members to learn that, it resolves instead.
+   */
   readonly signal?: AbortSignal | undefined
+  /** @internal Resolves without waiting for other members, for a caller that must act as soon as it owns keys. */
+  readonly skipsDelivery?: boolean | undefined
   /**
    * Generates the tokens. Only the `classic` lifecycler waits for the instance returned by `waitsFor`. Default: random
    * tokens.
@@ -394,6 +404,7 @@ const joinChecks: Checks<JoinOptions> = {
   state: oneOf('ACTIVE', 'JOINING', 'PENDING'),
   ...each(['observePeriodMs', 'finalSleepMs', 'joinAfterMs'], milliseconds),
   ...each(['signal', 'generator', 'onDrain', 'onLeaving', 'onFlush', 'keepOnLeave', 'lifecycler'], checkedLater),
+  skipsDelivery: internal(flag),
 }
 
 /** Throws {@link RingError} OPTION_INVALID with every problem in its message. */

@@ -226,7 +226,8 @@ async function start(
     shards.isLeaving = node.isLeaving === true
     const onLeaving = (): Promise<void> => host.leave() // mutant: hand-over-on-leave
     if (!settings.host || shards.isLeaving) return { caller, host }
-    await ring.join({ onLeaving })
+    // The others offer shards as soon as they see the entry, and a silent member must not delay accepting them.
+    await ring.join({ onLeaving, skipsDelivery: true })
   } catch (error) {
     close()
     if ((error as MessagingError).code !== 'HANDLER_EXISTS') throw error
