@@ -135,7 +135,8 @@ async function execute(node: HearsayNode, transport: CuttableTransport, command:
       return joinStore(node, (state) => send({ type: 'replica', ...state }), sendError)
     case 'leave':
       await leaveStore(node)
-      await node.leave()
+      // The node closes even if this rejects, so the member must not be reported as still running.
+      await node.leave().catch(sendError)
       // Deferred, so that the response is sent before the IPC channel closes.
       setImmediate(() => process.disconnect?.())
   }
