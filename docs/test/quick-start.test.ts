@@ -1,5 +1,5 @@
 // Runs the README's server as two processes, with the commands of the README, on loopback.
-import { type ChildProcess, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { connect } from 'node:net'
@@ -23,7 +23,8 @@ interface Reply {
   readonly owner: string
 }
 
-it('the README’s replicas share members, a counter and a ring when the second starts first, and leave on Ctrl-C', async () => {
+/** Bundles the README's server, and returns the means to run its two commands. */
+async function quickStart() {
   let page = readFileSync(join(root, 'README.md'), 'utf8')
   // The documented ports may be in use, so they are replaced with free ones.
   const ports = new Map<string, number>()
@@ -42,14 +43,20 @@ it('the README’s replicas share members, a counter and a ring when the second 
   const commands = Array.from(page.matchAll(/^node (server\.mjs .+)$/gm), ([, line]) => line!.split(' '))
   const call = async (port: string, path = '/cats'): Promise<Reply> =>
     JSON.parse(await (await fetch(`http://127.0.0.1:${ports.get(port)}${path}`)).text())
-  const start = async (args: string[], port: string): Promise<ChildProcess> => {
-    const child = spawn(process.execPath, args, { cwd: folder, env: {}, stdio: ['ignore', 'pipe', 'inherit'] })
+  const start = async (args: string[], port: string) => {
+    const child = spawn(process.execPath, args, { cwd: folder, env: {}, stdio: ['ignore', 'pipe', 'pipe'] })
     onTestFinished(() => void child.kill('SIGKILL'))
-    let output = ''
+    let [output, errors] = ['', '']
+    child.stderr.on('data', (data) => (errors += data))
     child.stdout.on('data', (data) => (output += data))
-    await vi.waitFor(() => expect(output).toBe(`Open http://127.0.0.1:${ports.get(port)}/cats\n`), patiently)
-    return child
+    await vi.waitFor(() => expect(output, errors).toBe(`Open http://127.0.0.1:${ports.get(port)}/cats\n`), patiently)
+    return Object.assign(child, { errors: () => errors })
   }
+  return { ports, commands, call, start }
+}
+
+it('the README’s replicas share members, a counter and a ring when the second starts first, and leave on Ctrl-C', async () => {
+  const { ports, commands, call, start } = await quickStart()
   const second = await start(commands[1]!, '3001')
   await start(commands[0]!, '3000')
 
@@ -73,4 +80,18 @@ it('the README’s replicas share members, a counter and a ring when the second 
   second.kill('SIGINT')
   expect(await once(second, 'exit', { signal: AbortSignal.timeout(20_000) })).toEqual([0, null])
   await expect.poll(() => left, patiently).toEqual([`127.0.0.1:${ports.get('7947')}`])
+}, 250_000)
+
+it('the README’s replica says in one line on Ctrl-C that the views it counted alone are lost', async () => {
+  const { commands, call, start } = await quickStart()
+  const crashed = await start(commands[0]!, '3000')
+  const survivor = await start(commands[1]!, '3001')
+  crashed.kill('SIGKILL')
+  await once(crashed, 'exit')
+  expect(await call('3001')).toMatchObject({ views: 1 })
+
+  const earlier = survivor.errors()
+  survivor.kill('SIGINT')
+  expect(await once(survivor, 'close', { signal: AbortSignal.timeout(60_000) })).toEqual([1, null])
+  expect(survivor.errors().slice(earlier.length)).toMatch(/^this member has left, and its writes .*lost.*\n$/)
 }, 250_000)

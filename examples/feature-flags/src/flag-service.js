@@ -84,5 +84,8 @@ for (const signal of ['SIGINT', 'SIGTERM'])
     stop.abort()
     server.close()
     server.closeAllConnections()
-    await node.leave()
+    await node.leave().catch((error) => {
+      console.error(error.message) // says if writes were lost
+      process.exitCode = 1
+    })
   })

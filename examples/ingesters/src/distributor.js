@@ -1,6 +1,6 @@
 import { Limits, limits, push, query, Samples } from './contracts.js'
 import { HttpError, serve } from './http.js'
-import { memberlist, ring, store } from './member.js'
+import { leave, memberlist, ring, store } from './member.js'
 
 const server = await serve(Number(process.env.HTTP_PORT ?? 8080), {
   async 'PUT /limits'({ tenant, body }) {
@@ -24,7 +24,7 @@ const server = await serve(Number(process.env.HTTP_PORT ?? 8080), {
 
 for (const signal of ['SIGINT', 'SIGTERM'])
   process.once(signal, () => {
-    server.close(() => memberlist.leave())
+    server.close(leave)
     setTimeout(() => server.closeAllConnections(), 5000).unref() // the deadline for running requests
   })
 console.log(`${memberlist.name} is ready at http://127.0.0.1:${server.address().port}`)

@@ -18,3 +18,8 @@ new DataDir({ path: `data/${NAME}/hearsay`, name: NAME, store }) // keeps the li
 const rings = new MemberRings({ memberlist, store, messaging })
 await memberlist.start({ join: SEEDS?.split(',') ?? [] })
 export const ring = rings.get(ingesters, { zone: ZONE })
+export const leave = () =>
+  memberlist.leave().catch((error) => {
+    console.error(error.message) // says if writes were lost
+    process.exitCode = 1
+  })

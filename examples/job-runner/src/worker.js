@@ -89,6 +89,9 @@ report()
 for (const signal of ['SIGINT', 'SIGTERM'])
   process.once(signal, async () => {
     for (const part of nightly) await part.close()
-    await node.leave()
+    await node.leave().catch((error) => {
+      console.error(error.message) // says if writes were lost
+      process.exitCode = 1
+    })
     log('exit')
   })

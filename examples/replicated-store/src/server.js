@@ -17,5 +17,10 @@ const server = await serve(Number(HTTP_PORT), {
   PUT: (key, value) => setValue(ring, key, value),
   DELETE: (key) => setValue(ring, key, null),
 })
-for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => server.close(() => node.leave()))
+const leave = () =>
+  node.leave().catch((error) => {
+    console.error(error.message) // says if data was lost
+    process.exitCode = 1
+  })
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => server.close(leave))
 console.log(`${node.name} is ready at http://127.0.0.1:${server.address().port}`)

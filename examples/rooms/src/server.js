@@ -79,5 +79,9 @@ admin.close()
 adminServer.close().closeAllConnections()
 setTimeout(() => app.server.closeAllConnections(), DRAIN_TIMEOUT_MS).unref()
 await app.close() // closes the WebSockets, whose pages reconnect to another replica
-await node.leave() // hands the rooms over
+// Hands the rooms over.
+await node.leave().catch((error) => {
+  console.error(error.message) // says if writes were lost
+  process.exitCode = 1
+})
 await database.close()

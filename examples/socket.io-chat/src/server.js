@@ -60,6 +60,9 @@ for (const signal of ['SIGINT', 'SIGTERM'])
   process.once(signal, async () => {
     setTimeout(() => server.closeAllConnections(), 1000).unref() // browsers keep spare connections open
     await io.close()
-    await node.leave()
+    await node.leave().catch((error) => {
+      console.error(error.message) // says if writes were lost
+      process.exitCode = 1
+    })
   })
 console.log(JSON.stringify({ name, url, gossip: node.address, pid: process.pid }))
