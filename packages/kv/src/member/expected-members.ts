@@ -31,6 +31,9 @@ export class ExpectedMembers {
     const savesStore = advertises(member, 'savesStore')
     this.#live.set(name, { member: name, address, isHearsay: runsHearsay(incarnation), savesStore })
     this.#probed.clear()
+    // The newest process has no replacement. An older one may have crashed before this member listed it.
+    const own = this.#memberlist.member(this.#memberlist.name)
+    if (own && incarnation > own.incarnation) this.probeAnswered(name)
   }
 
   probeAnswered(member: string): void {
