@@ -55,8 +55,12 @@ const privateTypes: Record<string, string[]> = {
   PeerTable: ['Circle'],
   RemoteRingStore: ['Backend'],
   RingChange: ['RingMoment'],
+  // This alias resolves to the `Duplex` of node:stream, by which users name it.
+  RingStream: ['Duplex'],
   RingView: ['Roster', 'ViewOptions'],
   SimNode: ['Input', 'Machine', 'Maker', 'NodeProcess'],
+  StreamHandler: ['Duplex'],
+  StreamMethods: ['Duplex'],
   TenantShard: ['RingMoment'],
 }
 
