@@ -21,18 +21,15 @@ export class WriteSafety implements WithoutHolder {
   readonly refusals: Refusals
   readonly #store: KvStore
   readonly #expected: ExpectedMembers
+  /** The number of writes when a member with a `dataDir` last left. */
+  #writesBeforeSaver = 0
 
   constructor(store: KvStore, memberlist: Memberlist, expected: ExpectedMembers) {
     this.#store = store
     this.#expected = expected
     this.refusals = new Refusals(memberlist)
     const { departures, log } = store.link
-    departures.onSaverLeft = () => {
-      // A member with a disk of its own needs a peer's only if its own has failed, and then the peer's may have too.
-      if (store.isSaved) return
-      departures.savedWrites = Math.max(departures.savedWrites, log.reach.hearsayMember)
-      log.keepEchoes()
-    }
+    departures.onSaverLeft = () => (this.#writesBeforeSaver = log.count)
   }
 
   /** Returns the peers that are meant to have this member's writes. */
@@ -51,7 +48,7 @@ export class WriteSafety implements WithoutHolder {
     const { link, isSaved } = this.#store
     const { log, departures } = link
     const peers = this.peers(handover)
-    if (!isSaved && !this.#expected.isUnjoinedJob && peers.length === 0) return { keys: [], isFinal: true }
+    if (!isSaved && !this.#expected.isOwedToSeeds && peers.length === 0) return { keys: [], isFinal: true }
     const reachOf = (holders: readonly Peer[]): number =>
       Math.max(
         departures.savedWrites,
@@ -59,22 +56,24 @@ export class WriteSafety implements WithoutHolder {
       )
     const held = { anyMember: reachOf(peers), hearsayMember: reachOf(peers.filter(({ isHearsay }) => isHearsay)) }
     const keys = this.#beyond(held, peers, handover)
-    // A member that has left without saving has taken its copy with it. That is no loss in a full stop, which is when
-    // no disk is waiting for the write, and no peer can still be running.
-    const isForDisk = isSaved || this.#expected.missing().some(({ hasLeft }) => hasLeft)
-    if (isForDisk || keys.length === 0) return { keys, isFinal: true }
-    const ofFullStop = this.#beyond(log.reach, peers, handover).filter((key) => !log.isEchoed(key))
-    if (ofFullStop.length === keys.length) return { keys, isFinal: true }
+    // A member that has left without saving has taken its copy with it. If this member's disk has failed, so may theirs.
+    if (isSaved || keys.length === 0) return { keys, isFinal: true }
+    const neverConfirmed = new Set(this.#beyond(log.reach, peers, handover).filter((key) => !log.isEchoed(key)))
+    const unsaved = keys.filter((key) => neverConfirmed.has(key) || log.latestOf(key) > this.#writesBeforeSaver)
+    // Such a copy is no loss in a full stop, when no disk is waiting for the write, and no peer can still be running.
+    const ofFullStop = unsaved.filter((key) => neverConfirmed.has(key))
+    const isForDisk = this.#expected.missing().some(({ hasLeft }) => hasLeft)
+    if (isForDisk || ofFullStop.length === unsaved.length) return { keys: unsaved, isFinal: true }
     const running = peers.filter(({ hasLeft }) => !hasLeft)
     const isFullStop =
       running.every(({ isHearsay }) => isHearsay) && this.refusals.areAllRefusing(running.map(({ address }) => address))
-    return { keys: isFullStop ? ofFullStop : keys, isFinal: isFullStop !== undefined }
+    return { keys: isFullStop ? ofFullStop : unsaved, isFinal: isFullStop !== undefined }
   }
 
   /** Returns the keys of the writes that are later than `reach`, or that the members have rejected. */
   #beyond(reach: Reach, peers: readonly Peer[], handover: Handover | undefined): string[] {
     const { link, isSaved } = this.#store
-    const isOwedToHearsay = isSaved || this.#expected.isUnjoinedJob || peers.some(({ isHearsay }) => isHearsay)
+    const isOwedToHearsay = isSaved || this.#expected.isOwedToSeeds || peers.some(({ isHearsay }) => isHearsay)
     const isBeyond = (key: string): boolean => {
       const isOnlyForHearsay = link.isOnlyForHearsay(link.codecIdOf(key))
       if (isOnlyForHearsay && !isOwedToHearsay) return false
@@ -96,7 +95,7 @@ export class WriteSafety implements WithoutHolder {
       mayDialListed && !isSaved && isHearsay && link.peers?.connectionId(member) === undefined
     if (this.#expected.isUnjoinedJob || !listed.every(mayRefuse)) return 'possible'
     const addresses = [...listed, ...missing].map(({ address }) => address)
-    if (addresses.length === 0) return 'needless'
+    if (addresses.length === 0) return this.#expected.isOwedToSeeds && !isSaved ? 'possible' : 'needless'
     return this.refusals.areAllRefusing(addresses) ? 'refused' : 'possible'
   }
 

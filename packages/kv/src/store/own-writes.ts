@@ -64,12 +64,12 @@ export class OwnWrites {
 
   /** Accounts for a write that has changed a key without a broadcast. */
   unsent(key: string): void {
-    const { machine, log, maySend } = this.#store
-    const entry = machine.entry(key)
+    const { machine, system, log, maySend } = this.#store
+    const entry = machine.entry(key)?.at(system.wallNow())
     const { codecId } = entry?.type ?? register
     if (!isApplicationData(key, codecId)) return
     this.count++
-    if (maySend(codecId)) log.addUnsent(key, !entry?.isListed)
+    if (maySend(codecId)) log.addUnsent(key, !entry?.isListed && !entry?.isExpired)
     else this.hasLocalWrite = true
   }
 

@@ -39,8 +39,10 @@ export class Departures {
   onReturn: ((absence: Absence) => void) | undefined
   /** Called when a member with a `dataDir` has left. */
   onSaverLeft: (() => void) | undefined
-  /** The number up to which a member that has left has saved this member's writes. */
+  /** The number up to which a leaving member has said that it has saved this member's writes. */
   savedWrites = 0
+  /** Called when a member says that it is leaving. */
+  onNotice: ((member: string) => void) | undefined
   readonly #gone = new Map<string, Departure>()
   readonly #leaving = new Map<string, Notice>()
   /** The latest member that has gone, because its announcement may overtake the notice of its save. */
@@ -91,6 +93,7 @@ export class Departures {
 
   /** Handles the leave notice of a live member. */
   noticeArrived(member: string, writeCount = 0): void {
+    this.onNotice?.(member)
     if (!this.isLeaving(member))
       this.#leaving.set(member, { incarnation: this.#incarnationOf(member), writeCount, isSaved: false })
   }

@@ -160,11 +160,6 @@ export class WriteLog {
     return this.#echoed.has(key)
   }
 
-  /** Makes the echoes so far count like {@link confirmed}, because a member has saved its state. */
-  keepEchoes(): void {
-    for (const key of this.#echoed) this.#confirmed.add(key)
-  }
-
   /** Whether {@link confirmed} has covered the latest write to a key. */
   isConfirmed(key: string): boolean {
     return this.#confirmed.has(key)

@@ -1,0 +1,61 @@
+// Goal: the members around a service with a dataDir lose no write silently when it leaves, and report no false loss.
+// Method: whole nodes on virtual time. The ledger is the service's directory.
+import { defineKey } from '@hearsay/node'
+import { Cluster, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
+import { losesWrites } from '@hearsay/test-kit/simulation/leaving.ts'
+import { expect, it } from 'vitest'
+
+const key = defineKey<number>('key')
+
+it.each(['leaves too', 'has crashed'])(
+  'a job that joins a leaving service, whose worker %s, is kept or told',
+  async (fate) => {
+    const outcomes = new Set<string>()
+    for (const delayMs of [...upTo(20), 50, 200, 500]) {
+      const cluster = new Cluster()
+      const service = await cluster.start('service', undefined, { dataDir: '/data' })
+      const worker = await cluster.start('worker', service)
+      await cluster.wait(2000)
+      if (fate === 'has crashed') worker.process.crash()
+      const leaves = [service, ...(fate === 'leaves too' ? [worker] : [])].map(({ node }) => node.leave())
+      await cluster.wait(delayMs)
+      const job = await cluster.start('job', service, { requireJoin: true }).catch(() => undefined)
+      if (job === undefined) continue
+      await cluster.finish(job.node.kv.key(key).set(1))
+      const isTold = await cluster.finish(losesWrites(job.node.leave()))
+      await cluster.finish(Promise.all(leaves))
+      const { node } = await cluster.start('service', undefined, { dataDir: '/data' })
+      outcomes.add(isTold ? 'told' : node.kv.key(key).get() === 1 ? 'kept' : `lost after ${delayMs} ms`)
+    }
+    expect(outcomes.size).toBeGreaterThan(0)
+    expect([...outcomes].filter((each) => each.startsWith('lost'))).toEqual([])
+  },
+)
+
+it('a gossiping job that restores only expired values leaves quietly', async () => {
+  const cluster = new Cluster()
+  const source = await cluster.start('source')
+  await cluster.finish(source.node.kv.key(key).set(1, { ttlMs: 1000 }))
+  const backup = source.node.kv.snapshot()
+  await cluster.finish(source.node.leave())
+  await cluster.wait(5000)
+  const service = await cluster.start('service', undefined, { replication: 'gossip' })
+  const job = await cluster.start('job', service, { replication: 'gossip' })
+  job.node.kv.restore(backup)
+  expect(await cluster.finish(losesWrites(job.node.leave()))).toBe(false)
+})
+
+it.each([1, 2, 3])(
+  'gossiping workers leave quietly after the service that has saved their writes, seed %i',
+  async (seed) => {
+    const cluster = new Cluster(seed)
+    const replication = 'gossip'
+    const service = await cluster.start('service', undefined, { replication, dataDir: '/data' })
+    const workers = []
+    for (const index of upTo(4)) workers.push(await cluster.start(`worker-${index}`, service, { replication }))
+    await cluster.wait(2000)
+    for (const { node } of workers) await cluster.finish(node.kv.key(defineKey(node.name)).set(1))
+    await cluster.wait(5000)
+    for (const { node } of [service, ...workers]) expect(await cluster.finish(losesWrites(node.leave()))).toBe(false)
+  },
+)
