@@ -132,6 +132,9 @@ export class StoreReplication implements Replication {
       get isMergingState() {
         return store.isMergingState
       },
+      get hasRestoredData() {
+        return store.hasRestoredData
+      },
       get capabilities() {
         return store.isSaved && node?.replication !== 'none' ? (['savesStore'] as const) : []
       },

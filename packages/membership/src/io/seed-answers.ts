@@ -10,10 +10,14 @@ const KEY_ERROR = /decrypt|is (not )?encrypted/i
 export interface SeedAnswer {
   /** The `unjoined` of the latest push/pull reply that had one. */
   readonly unjoined?: number | undefined
+  /** When that reply arrived. */
+  readonly unjoinedAtMs?: number | undefined
   /** Set if a joined member has replied without its application state. */
   readonly isJoined?: boolean | undefined
   /** When a connection last timed out without a reply. */
   readonly silentAtMs?: number | undefined
+  /** When the first of those timeouts occurred. */
+  readonly silentSinceMs?: number | undefined
   /** The failure reason, if the latest reply showed another encryption key. */
   readonly keyMismatch?: string
   /** Set if only the local member has replied. */
@@ -27,13 +31,14 @@ export class SeedAnswers {
     return this.#byAddress.get(address)
   }
 
-  replied(address: string, reply: StreamMessage): void {
+  replied(address: string, reply: StreamMessage, now: number): void {
     if (reply.type === 'error' && KEY_ERROR.test(reply.error))
       return this.mismatched(address, `${address} refused: ${reply.error}`)
     if (reply.type !== 'push-pull' || !(reply.unjoined || reply.membersOnly)) return this.forget(address)
     // Behind a load balancer, one backend's reply says nothing about another.
-    const { silentAtMs, unjoined } = this.get(address) ?? {}
-    this.#set(address, { silentAtMs, unjoined: reply.unjoined ?? unjoined, isJoined: !reply.unjoined })
+    const { silentAtMs, silentSinceMs, unjoined, unjoinedAtMs } = this.get(address) ?? {}
+    const latest = reply.unjoined ? { unjoined: reply.unjoined, unjoinedAtMs: now } : { unjoined, unjoinedAtMs }
+    this.#set(address, { silentAtMs, silentSinceMs, ...latest, isJoined: !reply.unjoined })
   }
 
   mismatched(address: string, keyMismatch: string): void {
@@ -41,11 +46,13 @@ export class SeedAnswers {
   }
 
   ledBack(address: string): void {
-    if (!this.get(address)) this.#set(address, { isSelf: true })
+    const answer = this.get(address) ?? {}
+    if (!answer.unjoined && !answer.isJoined && !answer.keyMismatch) this.#set(address, { ...answer, isSelf: true })
   }
 
   timedOut(address: string, now: number): void {
-    this.#set(address, { silentAtMs: now, isJoined: this.get(address)?.isJoined })
+    const { silentSinceMs = now, isJoined } = this.get(address) ?? {}
+    this.#set(address, { silentAtMs: now, silentSinceMs, isJoined })
   }
 
   /** A member whose transfer breaks off still has the store, whereas a proxy hangs up for a program that is gone. */

@@ -575,7 +575,7 @@ export class Streams {
       this.#answersFor(effect)?.ledBack(effect.to)
       return this.#fail(effect, true, ledBack(effect.to), { reachedSelf: true })
     }
-    this.#answersFor(effect)?.replied(effect.to, message)
+    this.#answersFor(effect)?.replied(effect.to, message, this.#settings.system.now())
     this.#network.compareClocks(message, effect.to)
     this.#done({ kind: 'stream-reply', exchange: effect.exchange, message })
   }

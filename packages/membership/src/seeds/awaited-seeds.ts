@@ -1,6 +1,7 @@
 /**
  * The seeds that keep a member from counting as joined until a joined member has supplied the store: those that are
- * silent, and those that say that they are waiting themselves. They are asked again until that changes.
+ * silent, and those that say that they are waiting themselves. They are asked again until that changes or
+ * expires.
  */
 import type { SeedAnswers } from '../io/seed-answers.ts'
 import { NEVER } from '../table/deadlines.ts'
@@ -19,6 +20,14 @@ export const Cause = {
 const HOP = 4
 /** Members that list only each other pass a cause round in a circle, which ends after this many hops. */
 const MAX_HOPS = 4
+/**
+ * The `unjoined` of a stranded member that holds up nobody. It is not 0, which would also end the wait of a member
+ * whose own seed is silent.
+ */
+export const STANDS_IN = Cause.stranded + HOP * MAX_HOPS
+
+/** How long a seed's silence, or a reply that is not renewed, holds up a member. */
+const EXPIRY_MS = 300_000
 
 /** How long a connection may lack a reply before it counts as silent. */
 const OVERDUE_MS = 1000
@@ -47,6 +56,9 @@ export interface AwaitedSeed {
 
 export const causeOf = ({ unjoined }: AwaitedSeed): number => unjoined % HOP
 
+/** Whether the seed has said that it lacks the store, and is not about to get it. */
+export const isStranded = (seed: AwaitedSeed): boolean => seed.unjoined > HOP && causeOf(seed) === Cause.stranded
+
 export class AwaitedSeeds {
   readonly #member: AwaitingMember
   readonly #asking = new Set<string>()
@@ -64,12 +76,14 @@ export class AwaitedSeeds {
   among(addresses: readonly string[], isSeed: boolean, timeoutMs: number, now: number): AwaitedSeed[] {
     const { answers, isLivePeer, unansweredSinceMs } = this.#member
     const unjoinedFor = (address: string): number => {
-      const { unjoined = 0, isJoined, silentAtMs } = answers.get(address) ?? {}
-      const hasReplied = unjoined > 0 || isJoined === true
+      const answer = answers.get(address) ?? {}
+      const { isJoined, isSelf, silentAtMs, silentSinceMs = now, unjoinedAtMs = now } = answer
+      const unjoined = now < unjoinedAtMs + EXPIRY_MS ? (answer.unjoined ?? 0) : 0
+      const hasReplied = unjoined > 0 || isJoined === true || isSelf === true
       const isMember = hasReplied && isLivePeer(address)
       const isOverdue = now - unansweredSinceMs(address) >= Math.min(OVERDUE_MS, timeoutMs / 2)
       const hasTimedOut = silentAtMs !== undefined && (!hasReplied || now < silentAtMs + SILENT_BACKEND_MS)
-      if (!isMember && (isOverdue || hasTimedOut)) return Cause.silent
+      if (!isMember && (isOverdue || hasTimedOut) && now < silentSinceMs + EXPIRY_MS) return Cause.silent
       const isPassedOn = unjoined > 0 && unjoined < HOP * MAX_HOPS && (!isSeed || unjoined % HOP === Cause.silent)
       if (isPassedOn) return unjoined + HOP
       return isJoined && isMember ? Cause.stranded : 0

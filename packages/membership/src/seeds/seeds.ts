@@ -17,11 +17,11 @@ import { NEVER } from '../table/deadlines.ts'
 import type { Member } from '../types/members.ts'
 import type { Parts, SeedStatus } from '../types/parts.ts'
 import { type MemberProblem, nameInUse } from '../types/problems.ts'
-import { type AwaitedSeed, Cause, causeOf } from './awaited-seeds.ts'
+import { type AwaitedSeed, Cause, causeOf, isStranded, STANDS_IN } from './awaited-seeds.ts'
 import { type JoinedSeed, type JoinResult, noAnswer, type SilentAddresses } from './join-seeds.ts'
 import { type JoinOptions, type ListeningMember, SeedContacts } from './seed-contacts.ts'
 import { type JoinFailure, planWithoutRounds, type SeedPlan } from './seed-plan.ts'
-import { SeedWarnings } from './seed-warnings.ts'
+import { SEED_START_MS, SeedWarnings } from './seed-warnings.ts'
 
 const DEFAULT_MIN_BACKOFF_MS = 1000
 const DEFAULT_MAX_RETRIES = 10
@@ -98,6 +98,7 @@ export class Seeds {
   #joinsInFlight = 0
   /** The joins in flight that contact the plan's seeds for the first time. Any of them may have the store. */
   #firstContacts = 0
+  #firstContactAtMs = NEVER
   #isStarting = false
 
   // Invariant: each time is `NEVER` while its round is in flight, so the rounds of one kind never overlap.
@@ -155,8 +156,11 @@ export class Seeds {
     }
     const [nearest] = this.#awaited()
     if (nearest) return nearest.unjoined
-    const isJoining = this.#firstContacts + this.#joinsInFlight > 0 || this.#member.isFetchingState
-    return isJoining || (this.#awaitsFirstPeer && !this.#isAlone) ? Cause.starting : Cause.stranded
+    if (this.#isStarting || this.#firstContacts > 0 || this.#member.isFetchingState) return Cause.starting
+    // A spare or stale seed must not hold up the members that join through this one.
+    const isOverdue = this.#system.now() >= this.#firstContactAtMs + SEED_START_MS
+    if ((isOverdue || this.#member.parts.store?.hasRestoredData) && !this.isNameInUse) return STANDS_IN
+    return this.#joinsInFlight > 0 || (this.#awaitsFirstPeer && !this.#isAlone) ? Cause.starting : Cause.stranded
   }
 
   /** Whether the member has not joined, because another live member has its name. */
@@ -250,12 +254,15 @@ export class Seeds {
       const transferringCount = Number(this.#member.isFetchingState)
       await this.#awaitSeeds(untilMs, signal)
       await this.#awaitState()
-      if (!requireJoin) return this.#nameFailure()
+      const lateFailure = this.#keyFailure()
+      if (lateFailure || !requireJoin) return this.#nameFailure() ?? lateFailure
       if (!this.#isAlone) reachedCount = this.joined ? Math.max(reachedCount + transferringCount, 1) : 0
       const leftMs = untilMs - this.#system.now() - RETRY_MS
       // Replicas that start together behind a load balancer would otherwise each give up before the next one listens.
       const mayAnswerSoon = this.#behindSeedSinceMs !== NEVER || this.#system.now() < retryUntilMs
-      const isWorthRetrying = (reachedCount === 0 && mayAnswerSoon) || this.#member.members().length > 1
+      const awaited = this.#awaited()
+      const mayBeSupplied = this.#member.members().length > 1 && !(awaited.length > 0 && awaited.every(isStranded))
+      const isWorthRetrying = (reachedCount === 0 && mayAnswerSoon) || mayBeSupplied
       if (this.joined || signal.aborted || leftMs < RETRY_MS || !isWorthRetrying) break
       await pause(this.#system, RETRY_MS, signal)
       reachedCount = await this.#round('first', leftMs)
@@ -269,6 +276,7 @@ export class Seeds {
 
   async #contactFirst<Result>(join: () => Promise<Result>): Promise<Result> {
     this.#firstContacts++
+    this.#firstContactAtMs = this.#system.now()
     return join().finally(() => this.#firstContacts--)
   }
 

@@ -68,6 +68,7 @@ export interface StorePart extends MeasuredPart {
   /** How long a leave waits for pending work, in milliseconds; 0 means no limit. */
   readonly flushTimeoutMs: number | undefined
   readonly isMergingState: boolean
+  readonly hasRestoredData: boolean
   /** The directory in which the store is saved. */
   readonly files: { readonly incarnationStore: IncarnationStore; open(): Promise<void> } | undefined
   /** Connects to the other parts, before the member listens. */

@@ -129,6 +129,57 @@ it('a member whose only seed has not found its own seed starts at once, and is j
   expect(viewOf(member)).toEqual([true, KEYS])
 })
 
+describe('a spare or stale seed', () => {
+  const silent = (stream: TransportStream): void => stream.receive({ onData() {}, onEnd() {}, onClose() {} })
+
+  it('does not hold up the only replica once its load balancer leads back to it', async () => {
+    const scene = new Scene()
+    await scene.proxy(silent)
+    let backend = 'x'
+    new LoadBalancer(scene.network, NOBODY, () => scene.addresses(backend)[0])
+    const { node } = await scene.start('a', undefined, { join: [NOBODY] })
+    await scene.wait(2000)
+    backend = 'a'
+    await scene.wait(60_000)
+    expect(node.joined).toBe(true)
+  })
+
+  it('does not hold up a job whose seed has restored data', async () => {
+    const scene = new Scene()
+    const options = { dataDir: '/data', join: scene.addresses('x') }
+    const first = await scene.seed({ dataDir: options.dataDir })
+    await scene.finish(first.node.leave())
+    const seed = await scene.start('s', undefined, options)
+    await scene.wait(5000)
+    const [job, tookMs] = await scene.timed(scene.spawnAll({ j: 's' }, { requireJoin: true })[0]!)
+    expect([viewOf(job), seed.node.joined]).toEqual([[true, KEYS], false])
+    expect(tookMs).toBeLessThan(500)
+  })
+
+  it('fails requireJoin quickly, and holds up other members for a minute', async () => {
+    const scene = new Scene()
+    const members = await scene.finish(Promise.all(scene.spawnAll({ a: 'x', b: 'a', c: 'ab' })))
+    const [job] = scene.spawnAll({ j: 'a' }, { requireJoin: true })
+    const [error, tookMs] = await scene.timed(job!.catch((error: unknown) => error))
+    expect(error).toMatchObject({ code: 'JOIN_FAILED' })
+    expect(tookMs).toBeLessThan(2000)
+    await scene.wait(50_000)
+    expect(members.map(({ node }) => node.joined)).toEqual([false, false, false])
+    await scene.wait(40_000)
+    expect(members.slice(1).map(({ node }) => node.joined)).toEqual([true, true])
+  })
+
+  it('that is silent holds up a new cluster for five minutes', async () => {
+    const scene = new Scene()
+    await scene.proxy(silent)
+    const members = await scene.finish(Promise.all(scene.spawnAll({ a: 'abx', b: 'abx', c: 'a' })))
+    await scene.wait(280_000)
+    expect(members.map(({ node }) => node.joined)).toEqual([false, false, false])
+    await scene.wait(50_000)
+    expect(members.map(({ node }) => node.joined)).toEqual([true, true, true])
+  })
+})
+
 it('a member that is still merging the store does not supply it', async () => {
   const scene = new Scene()
   const seed = await scene.seed()
@@ -202,6 +253,13 @@ describe('encryption keys', () => {
     expect(await scene.finish(Promise.allSettled(starts))).toMatchObject(
       starts.map(() => ({ reason: { code: 'JOIN_FAILED' } })),
     )
+  })
+
+  it('a start fails if its seed answers late with another key', async () => {
+    const scene = new Scene()
+    ;(await scene.start('s', undefined, { encryptionKeys: keysOf(1) })).process.pause(11_000)
+    const [start] = scene.spawnAll({ a: 's' }, { encryptionKeys: keysOf(2), joinTimeoutMs: 30_000 })
+    await expect(scene.finish(start!)).rejects.toMatchObject({ code: 'JOIN_FAILED' })
   })
 
   it('a composed member without the key fails', async () => {
