@@ -155,7 +155,8 @@ export class Seeds {
       return 0
     }
     const [nearest] = this.#awaited()
-    if (nearest) return nearest.unjoined
+    // A first contact may yet meet a silent seed, so it outranks a cause that has been going round in a circle.
+    if (nearest) return Math.min(nearest.unjoined, this.#firstContacts > 0 ? Cause.starting : Number.POSITIVE_INFINITY)
     if (this.#isStarting || this.#firstContacts > 0 || this.#member.isFetchingState) return Cause.starting
     // A spare or stale seed must not hold up the members that join through this one.
     const isOverdue = this.#system.now() >= this.#firstContactAtMs + SEED_START_MS
