@@ -29,7 +29,8 @@ export async function checkTypes(folder, resolution) {
   const compilerOptions = {
     ...RESOLUTIONS[resolution],
     target: 'es2022',
-    lib: ['es2023', 'esnext.disposable'],
+    // The samples call `toBase64`. The checks of each package alone show that the declarations do not need it.
+    lib: ['es2023', 'esnext.disposable', 'esnext.typedarrays'],
     strict: true,
     skipLibCheck: false,
     // Uses the Node.js type declarations of this checkout.

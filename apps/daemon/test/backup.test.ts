@@ -1,4 +1,5 @@
 // Tests that `hearsay kv backup` succeeds only with a member that has the store, against daemons in this process.
+
 import { once } from 'node:events'
 import {
   lstatSync,
@@ -17,6 +18,7 @@ import { pipeline } from 'node:stream'
 import { parseConfig } from '@hearsay/config'
 import { freePort } from '@hearsay/test-kit/processes/free-port.mjs'
 import { fetchApi } from '@hearsay/test-kit/processes/http-api.ts'
+import { losesWrites } from '@hearsay/test-kit/simulation/leaving.ts'
 import { beforeEach, expect, it, onTestFinished } from 'vitest'
 import { command } from '../src/command.ts'
 import { runDaemon } from '../src/daemon.ts'
@@ -42,7 +44,7 @@ async function start(flags: Readonly<Record<string, string | number>> = {}) {
   const { node, ready, stop } = await runDaemon(request.config, new FakeIo())
   onTestFinished(async () => {
     await node.close()
-    await stop()
+    await losesWrites(stop())
   })
   async function hearsay(...argv: string[]) {
     const io = Object.assign(new FakeIo(), { environment: { HEARSAY_HTTP: ready.http } })

@@ -226,14 +226,15 @@ export class DataDir {
   /**
    * Saves the store's latest changes and releases the lock. If the store is replicated, `memberlist.leave()` and
    * `memberlist.close()` do this last, because the memberlist writes its incarnation here, and `leave()` reports a loss.
-   * Otherwise the store rejects further writes, and this rejects with WRITES_UNCONFIRMED if a write is in no save.
+   * Otherwise the store rejects further writes, and the first call rejects with WRITES_UNCONFIRMED if a write is in no save.
    */
   async close(): Promise<void> {
     const { isAttached, member } = this.#store
     if (this.#isOpen && !member)
       this.#store.rejectWrites('the DataDir of this store was closed, so a write would not be saved')
+    const isRepeated = this.#closing !== undefined
     await this.#closeOnce()
-    const cause = isAttached ? undefined : this.#whyUnsaved()
+    const cause = isAttached || isRepeated ? undefined : this.#whyUnsaved()
     if (cause === undefined) return
     const remedy = 'Open a directory that is writable and has free space, and repeat the writes.'
     throw new KvError('WRITES_UNCONFIRMED', `the latest writes could not be saved: ${cause.message}. ${remedy}`, {

@@ -92,7 +92,7 @@ it.each([
   const { path, set, close, codes, tokens, dataDir } = await running()
   await writeFile(join(path, file), text)
   await set('later')
-  await close()
+  await expect(close()).rejects.toMatchObject({ code: 'WRITES_UNCONFIRMED' })
   await tokens.remove()
   await dataDir.incarnationStore.save(8)
   expect(codes).toEqual(['HEARSAY_DATA_DIR_TAKEN'])

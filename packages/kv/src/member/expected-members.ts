@@ -5,9 +5,6 @@ import type { ClusterLink } from '../store/cluster-link.ts'
 import { MAX_MISSING_MEMBERS, MISSING_MS, type Peer } from '../sync/departures.ts'
 import type { StoreConnections } from './messaging-port.ts'
 
-/** Time after a join in which a leave may belong to a stop that began before the join. */
-const JOIN_WINDOW_MS = 1000
-
 /** @internal Kept out of the declarations, because this package does not depend on membership. */
 export class ExpectedMembers {
   // Invariants: `#live` never has this member. `#probed` has at most MAX_MISSING_MEMBERS names.
@@ -19,30 +16,25 @@ export class ExpectedMembers {
   readonly #live = new Map<string, Peer & { readonly savesStore: boolean }>()
   /** Without connections, a failed member counts as replaced unless it has answered a probe since the latest join. */
   readonly #probed = new Set<string>()
-  /** When this member first listed a peer. */
-  #firstPeerAtMs = Number.POSITIVE_INFINITY
-  /** Whether it has seen how its cluster stops, and so has not missed the leave of the seed that it joined. */
-  #hasSeenLeave = false
+  #hasListedPeer = false
+  #hasListedSaver = false
   readonly #createdAtMs: number
 
   constructor(memberlist: Memberlist, link: ClusterLink) {
     this.#memberlist = memberlist
     this.#link = link
     this.#createdAtMs = this.#now
-    link.departures.onNotice = (member) => this.#sawLeave(memberlist.member(member)?.address)
   }
 
   memberChanged({ type, member }: MemberEvent): void {
     const { name, address, incarnation } = member
     this.#live.delete(name)
-    if (type === 'join') this.#firstPeerAtMs = Math.min(this.#firstPeerAtMs, this.#now)
-    if (type === 'leave') this.#sawLeave(address)
-    // The seeds of a Go cluster have no dataDir.
-    this.#hasSeenLeave ||= !runsHearsay(incarnation)
     // The last live peer has no replacement, and this member may be cut off.
     if (type === 'fail' && this.#isAlone) this.probeAnswered(name)
     if (type !== 'join') return
     const savesStore = advertises(member, 'savesStore')
+    this.#hasListedPeer = true
+    this.#hasListedSaver ||= savesStore
     this.#live.set(name, { member: name, address, isHearsay: runsHearsay(incarnation), savesStore })
     this.#probed.clear()
     // The newest process has no replacement. An older one may have crashed before this member listed it.
@@ -62,11 +54,12 @@ export class ExpectedMembers {
 
   /**
    * Whether this member's writes are meant for its seeds, whatever it lists. A job that joins a seed at the end of that
-   * seed's leave gets the store, but never learns of the seed.
+   * seed's leave gets the store, but never lists the seed.
    */
   get isOwedToSeeds(): boolean {
-    const mayHaveMissed = !this.#hasSeenLeave && this.#now < this.#createdAtMs + MISSING_MS
-    return this.isUnjoinedJob || (mayHaveMissed && this.#memberlist.seeds.areAllOthers)
+    const { seeds, hasMissedSaver } = this.#memberlist
+    const awaitsSaver = hasMissedSaver && !this.#hasListedSaver && this.#now < this.#createdAtMs + MISSING_MS
+    return seeds.areAllOthers && (!seeds.joined || !this.#hasListedPeer || awaitsSaver)
   }
 
   /** Returns the live members, except those that are leaving without a `dataDir`. */
@@ -87,11 +80,6 @@ export class ExpectedMembers {
   /** Whether a new process has arrived since contact with a member was lost. */
   isReplaced(member: string): boolean {
     return this.connections?.isReplaced(member) ?? !this.#probed.has(member)
-  }
-
-  /** Behind a load balancer no member has a seed's address, so any leave counts that does not coincide with the join. */
-  #sawLeave(address = ''): void {
-    this.#hasSeenLeave ||= this.#memberlist.seeds.includes(address) || this.#now >= this.#firstPeerAtMs + JOIN_WINDOW_MS
   }
 
   get #now(): number {

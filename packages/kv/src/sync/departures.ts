@@ -41,8 +41,6 @@ export class Departures {
   onSaverLeft: (() => void) | undefined
   /** The number up to which a leaving member has said that it has saved this member's writes. */
   savedWrites = 0
-  /** Called when a member says that it is leaving. */
-  onNotice: ((member: string) => void) | undefined
   readonly #gone = new Map<string, Departure>()
   readonly #leaving = new Map<string, Notice>()
   /** The latest member that has gone, because its announcement may overtake the notice of its save. */
@@ -93,7 +91,6 @@ export class Departures {
 
   /** Handles the leave notice of a live member. */
   noticeArrived(member: string, writeCount = 0): void {
-    this.onNotice?.(member)
     if (!this.isLeaving(member))
       this.#leaving.set(member, { incarnation: this.#incarnationOf(member), writeCount, isSaved: false })
   }

@@ -468,6 +468,11 @@ export class Memberlist {
     return this.#machine?.hasMerged === true && (!this.#machine.mayShareName || this.seeds.hasEverJoined)
   }
 
+  /** @internal Whether a member with a `dataDir` had just left when this one joined. */
+  get hasMissedSaver(): boolean {
+    return this.#machine?.hasMissedSaver === true
+  }
+
   /** @internal Called when the start has outlasted the previous holder of this member's name. */
   forgetNameConflict(): void {
     this.#problems?.forgetNameConflict()

@@ -126,7 +126,12 @@ it.each<[of: string, stranger: NodeOptions, members: NodeOptions]>([
   ),
   ['an address that is not allowed', {}, { allowedCidrs: ['10.0.0.0/30', '10.0.0.4/32'] }],
 ])('GossipRefusesPeers fires for a foreign node with %s', (_of, stranger, members) =>
-  alertsAfter(['GossipRefusesPeers'], () => cluster.start('stranger', stranger, false), members),
+  // With a spare seed, the stranger keeps running although the other seed has another key.
+  alertsAfter(
+    ['GossipRefusesPeers'],
+    ([a]) => cluster.start('stranger', { ...stranger, join: [a!.address, '10.0.9.9:7946'] }, false),
+    members,
+  ),
 )
 
 it('GossipSlow fires when the network delay is 6 s, within the probe timeout', () =>

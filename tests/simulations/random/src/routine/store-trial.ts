@@ -63,7 +63,11 @@ export async function storeTrial(each: StoreCase, timingSeed: number): Promise<M
       await shape.put(node.kv, nextItem())
       await node.request(members.at(index - 1)!.node.name, 'echo', index)
     }),
-    'edit and whenPropagated': onAll(async ({ node }) => node.kv.whenPropagated(await shape.put(node.kv, nextItem()))),
+    'edit and whenPropagated': onAll(async ({ node }) => {
+      const key = await shape.put(node.kv, nextItem())
+      // The sole survivor of an exit has nobody to confirm its write.
+      await node.kv.whenPropagated(key, members.length === 1 ? { minMembers: 0 } : {})
+    }),
     join: () => start(),
     restart: () => stopOldest().then(start),
     leave: stopOldest,
