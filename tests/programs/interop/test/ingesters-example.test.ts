@@ -93,10 +93,10 @@ it('applies limits on every distributor, keeps them and the samples when all mem
 
   for (const name of members) await deployment.stop([name], 'SIGTERM')
   await deployment.start(first)
-  await Promise.all([deployment.start(['distributor-2']), deployment.start(['distributor-3'], newKey())])
+  await deployment.start(['distributor-2'])
   const read = (distributor: string) => deployment.request(distributor, 'GET', '/samples?tenant=small&series=up')
   await waitFor('a read succeeds', async () => (await read('distributor-2')).status === 200)
   expect((await read('distributor-2')).body).toEqual(samples(2))
   expect(await push('distributor-2', 'small', samples(3))).toBe(429)
-  expect(await read('distributor-3')).toMatchObject({ status: 503, body: { code: 'EMPTY_RING' } })
+  await expect(deployment.start(['distributor-3'], newKey())).rejects.toThrow('most seeds answered with another key')
 })

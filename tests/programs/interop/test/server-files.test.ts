@@ -43,7 +43,9 @@ it("classifies exactly dskit's memberlist keys as settings of servers", () => {
   const classified = Object.entries(settingScopes).flatMap(([path, scope]) =>
     path.startsWith('memberlist.') && scope !== 'hearsay' ? path.slice('memberlist.'.length) : [],
   )
-  expect(classified.toSorted()).toEqual(DskitPeer.yamlKeys().toSorted())
+  // Two experimental keys, which hearsayd ignores with a warning.
+  const ignored = ['cas_retry_min_backoff', 'cas_retry_max_backoff']
+  expect([...classified, ...ignored].toSorted()).toEqual(DskitPeer.yamlKeys().toSorted())
 })
 
 describe('hearsayd among dskit members', () => {
