@@ -251,7 +251,7 @@ describe('-version and -help', () => {
   it('print to stdout and exit with status 0', async () => {
     const version = new FakeIo()
     expect(await main(['-version'], version)).toBe(0)
-    expect(version.out).toMatch(/^hearsayd \d+\.\d+\.\d+ \(node v\d+\.\d+\.\d+, .*\)\n$/)
+    expect(version.out).toMatch(/^hearsayd \d+\.\d+\.\d+(-next\.\d+)? \(node v\d+\.\d+\.\d+, .*\)\n$/)
     const help = new FakeIo()
     expect(await main(['--help'], help)).toBe(0)
     expect(help.out).toContain('-memberlist.join <list>')

@@ -146,8 +146,8 @@ describe('hearsayd and hearsay', () => {
     execFileSync(process.execPath, [program(file), ...argv], { encoding: 'utf8' })
 
   it('print their versions', () => {
-    expect(run('hearsayd.js', '-version')).toMatch(/^hearsayd \d+\.\d+\.\d+ \(node v/)
-    expect(run('hearsay.js', '--version')).toMatch(/^hearsay \d+\.\d+\.\d+ \(node v/)
+    expect(run('hearsayd.js', '-version')).toMatch(/^hearsayd \d+\.\d+\.\d+(-next\.\d+)? \(node v/)
+    expect(run('hearsay.js', '--version')).toMatch(/^hearsay \d+\.\d+\.\d+(-next\.\d+)? \(node v/)
   })
 
   it.runIf(existsSync('/dev/full'))('fail when their output cannot be written', () => {

@@ -77,7 +77,7 @@ describe('the dataDir lock', () => {
       10_000,
     )
     await store.update('k', register, (value) => value.set(1))
-    await close()
+    await expect(close()).rejects.toMatchObject({ code: 'WRITES_UNCONFIRMED' })
     expect((await readdir(dataDir)).sort()).toEqual(['hearsay-cluster.json', 'in-use.json'])
     expect(await readFile(fileOf(dataDir), 'utf8')).toBe(left(elsewhere))
   })

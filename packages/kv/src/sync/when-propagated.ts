@@ -310,9 +310,9 @@ export class Propagations {
     if (this.#isEnough(wait)) return true
     const isListing = (this.host?.memberCount() ?? 1) > 1
     const mayDialListed = wait.rounds >= ROUNDS_BEFORE_DIALLING
-    // The first test saves the scan of a large cluster's members for each wait.
-    if ((isListing && !mayDialListed && !wait.isOnlyForHearsay) || wait.minMembers !== undefined || wait.isSaving)
-      return false
+    // These tests save a scan of the members for each wait. The last member's departure ends `isListing`.
+    const isInProgress = isListing && !wait.isOnlyForHearsay && (!mayDialListed || wait.proven.size > 0)
+    if (isInProgress || wait.minMembers !== undefined || wait.isSaving) return false
     const reached = this.#reached(wait)
     if (reached.proven.length > 0) return false
     const confirmation = this.withoutHolder?.confirmation(wait.isOnlyForHearsay, mayDialListed) ?? 'needless'

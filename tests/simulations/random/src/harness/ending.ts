@@ -58,6 +58,8 @@ export async function runEnding<Member extends Writer>(
   async function checkPropagation(member: Member, lost: Member): Promise<void> {
     const key = `propagated/${member.label}`
     let outcome = 'still waits'
+    // A job whose seed had already left has never joined, and waits for that seed.
+    const isUnjoined = !lists(member, lost)
     await writes.set(member, key)
     const settled = member.node.kv.whenPropagated(key).then(
       () => (outcome = 'resolves'),
@@ -66,7 +68,8 @@ export async function runEnding<Member extends Writer>(
     await untilVerdict(lost)
     await Promise.race([settled, sleep(world, PROPAGATION_MS)])
     const peers = writes.peers(member, 'running')
-    const withoutPeer = loss === 'silence' ? 'still waits' : member.dataDir ? 'resolves' : 'rejects with NOT_PROPAGATED'
+    const withoutPeer =
+      loss === 'silence' || isUnjoined ? 'still waits' : member.dataDir ? 'resolves' : 'rejects with NOT_PROPAGATED'
     const what = `whenPropagated of ${member.label} ${outcome} after the verdict on ${lost.label} (${loss})`
     ledger.count(`whenPropagated ${outcome}`)
     if (outcome !== (peers.length > 0 ? 'resolves' : withoutPeer)) ledger.violate('propagation', what)
