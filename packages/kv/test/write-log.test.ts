@@ -28,7 +28,7 @@ it('accounts for its writes, and returns exactly those after a count or none', (
       for (const { kind, key, size, after } of steps) {
         const [payload, count] = [new Uint8Array(size), Math.min(after, log.count)]
         if (kind === 'add') log.add({ key, names: ['name'], payload } as never, 'codec', 0)
-        if (kind === 'unsent') log.addUnsent(key, size === 1)
+        if (kind === 'unsent') log.addUnsent(key, size === 1, 0)
         if (kind === 'add' || kind === 'unsent') all.push(kind === 'add' ? payload : undefined)
         if (kind === 'deliver') log.delivered(key, count, log.count)
         if (kind === 'confirm') log.confirmed(key, count)

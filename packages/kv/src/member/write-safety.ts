@@ -21,7 +21,7 @@ export class WriteSafety implements WithoutHolder {
   readonly refusals: Refusals
   readonly #store: KvStore
   readonly #expected: ExpectedMembers
-  /** The number of writes when a member with a `dataDir` last left. */
+  /** The number up to which the writes were in time for the last member with a `dataDir` that has left. */
   #writesBeforeSaver = 0
 
   constructor(store: KvStore, memberlist: Memberlist, expected: ExpectedMembers) {
@@ -29,7 +29,14 @@ export class WriteSafety implements WithoutHolder {
     this.#expected = expected
     this.refusals = new Refusals(memberlist)
     const { departures, log } = store.link
-    departures.onSaverLeft = () => (this.#writesBeforeSaver = log.count)
+    departures.onSaverLeft = () => {
+      // A write that was made during that leave counts only if it is confirmed by now.
+      this.#writesBeforeSaver = Math.max(
+        log.reach.hearsayMember,
+        log.spreadCount(memberlist.storeSupport().system.now()),
+      )
+      if (!store.isSaved) log.keepEchoes()
+    }
   }
 
   /** Returns the peers that are meant to have this member's writes. */

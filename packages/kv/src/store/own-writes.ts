@@ -69,7 +69,7 @@ export class OwnWrites {
     const { codecId } = entry?.type ?? register
     if (!isApplicationData(key, codecId)) return
     this.count++
-    if (maySend(codecId)) log.addUnsent(key, !entry?.isListed && !entry?.isExpired)
+    if (maySend(codecId)) log.addUnsent(key, !entry?.isListed && !entry?.isExpired, machine.now)
     else this.hasLocalWrite = true
   }
 

@@ -17,6 +17,9 @@ export const MAX_TRACKED_MEMBERS = 1024
 const WRITE_OVERHEAD_BYTES = 192
 const NAME_OVERHEAD_BYTES = 32
 
+/** The age from which gossip has normally carried a write to every member that was running. */
+const SPREAD_MS = 1000
+
 export interface LoggedWrite extends Pick<KvBroadcast, 'key' | 'names' | 'payload'> {
   readonly atMs: number
 }
@@ -53,6 +56,8 @@ export class WriteLog {
   #writes: (LoggedWrite | undefined)[] = []
   #start = 0
   #keepsWrites = false
+  /** The latest period of SPREAD_MS that began with a write, and the counts before it and before the previous one. */
+  #period = { startMs: Number.NEGATIVE_INFINITY, before: 0, beforePrevious: 0 }
   #bytes = 0
   /** The number of the latest write to each key. */
   readonly #latest = new Map<string, number>()
@@ -93,17 +98,30 @@ export class WriteLog {
   add({ key, names, payload }: KvBroadcast, codecId: string, atMs: number, isRemoval = false): void {
     this.editCount++
     if (!isOrdered(codecId)) return
+    this.#noteTime(atMs)
     this.#number(key, isRemoval)
     if (this.#keepsWrites) this.#keep({ key, names, payload, atMs })
   }
 
   /** Adds a write that has no broadcast, such as a restored value. Only a comparison can deliver it. */
-  addUnsent(key: string, isRemoval: boolean): void {
+  addUnsent(key: string, isRemoval: boolean, atMs: number): void {
     this.editCount++
+    this.#noteTime(atMs)
     this.#number(key, isRemoval)
     this.lastUnbatched = this.count
     this.#writes = []
     this.#start = this.#bytes = 0
+  }
+
+  #noteTime(atMs: number): void {
+    if (atMs >= this.#period.startMs + SPREAD_MS)
+      this.#period = { startMs: atMs, before: this.count, beforePrevious: this.#period.before }
+  }
+
+  /** Returns a number up to which every write has had the time to spread. It may leave out a second of those. */
+  spreadCount(now: number): number {
+    const { startMs, before, beforePrevious } = this.#period
+    return now >= startMs + 2 * SPREAD_MS ? this.count : now >= startMs + SPREAD_MS ? before : beforePrevious
   }
 
   #number(key: string, isRemoval: boolean): void {
@@ -158,6 +176,11 @@ export class WriteLog {
 
   isEchoed(key: string): boolean {
     return this.#echoed.has(key)
+  }
+
+  /** Makes the echoes so far count like {@link confirmed}, because a member has saved its state. */
+  keepEchoes(): void {
+    for (const key of this.#echoed) this.#confirmed.add(key)
   }
 
   /** Whether {@link confirmed} has covered the latest write to a key. */

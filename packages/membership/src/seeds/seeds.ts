@@ -21,7 +21,7 @@ import { type AwaitedSeed, Cause, causeOf, isStranded, STANDS_IN } from './await
 import { type JoinedSeed, type JoinResult, noAnswer, type SilentAddresses } from './join-seeds.ts'
 import { type JoinOptions, type ListeningMember, SeedContacts } from './seed-contacts.ts'
 import { type JoinFailure, planWithoutRounds, type SeedPlan } from './seed-plan.ts'
-import { SEED_START_MS, SeedWarnings } from './seed-warnings.ts'
+import { SeedWarnings } from './seed-warnings.ts'
 
 const DEFAULT_MIN_BACKOFF_MS = 1000
 const DEFAULT_MAX_RETRIES = 10
@@ -98,7 +98,6 @@ export class Seeds {
   #joinsInFlight = 0
   /** The joins in flight that contact the plan's seeds for the first time. Any of them may have the store. */
   #firstContacts = 0
-  #firstContactAtMs = NEVER
   #isStarting = false
 
   // Invariant: each time is `NEVER` while its round is in flight, so the rounds of one kind never overlap.
@@ -158,9 +157,8 @@ export class Seeds {
     // A first contact may yet meet a silent seed, so it outranks a cause that has been going round in a circle.
     if (nearest) return Math.min(nearest.unjoined, this.#firstContacts > 0 ? Cause.starting : Number.POSITIVE_INFINITY)
     if (this.#isStarting || this.#firstContacts > 0 || this.#member.isFetchingState) return Cause.starting
-    // A spare or stale seed must not hold up the members that join through this one.
-    const isOverdue = this.#system.now() >= this.#firstContactAtMs + SEED_START_MS
-    if ((isOverdue || this.#member.parts.store?.hasRestoredData) && !this.isNameInUse) return STANDS_IN
+    // Only saved data can stand in for the store. That the seeds are down never shows that the cluster is new.
+    if (this.#member.parts.store?.hasRestoredData && !this.isNameInUse) return STANDS_IN
     return this.#joinsInFlight > 0 || (this.#awaitsFirstPeer && !this.#isAlone) ? Cause.starting : Cause.stranded
   }
 
@@ -277,7 +275,6 @@ export class Seeds {
 
   async #contactFirst<Result>(join: () => Promise<Result>): Promise<Result> {
     this.#firstContacts++
-    this.#firstContactAtMs = this.#system.now()
     return join().finally(() => this.#firstContacts--)
   }
 

@@ -156,7 +156,7 @@ describe('a spare or stale seed', () => {
     expect(tookMs).toBeLessThan(500)
   })
 
-  it('fails requireJoin quickly, and holds up other members for a minute', async () => {
+  it('fails requireJoin quickly, and never lets an empty member stand in for the cluster', async () => {
     const scene = new Scene()
     const members = await scene.finish(Promise.all(scene.spawnAll({ a: 'x', b: 'a', c: 'ab' })))
     const [job] = scene.spawnAll({ j: 'a' }, { requireJoin: true })
@@ -165,8 +165,8 @@ describe('a spare or stale seed', () => {
     expect(tookMs).toBeLessThan(2000)
     await scene.wait(50_000)
     expect(members.map(({ node }) => node.joined)).toEqual([false, false, false])
-    await scene.wait(40_000)
-    expect(members.slice(1).map(({ node }) => node.joined)).toEqual([true, true])
+    await scene.wait(400_000)
+    expect(members.map(({ node }) => node.joined)).toEqual([false, false, false])
   })
 
   it('that is silent holds up a new cluster for five minutes', async () => {

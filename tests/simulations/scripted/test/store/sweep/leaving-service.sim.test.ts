@@ -59,3 +59,27 @@ it.each([1, 2, 3])(
     for (const { node } of [service, ...workers]) expect(await cluster.finish(losesWrites(node.leave()))).toBe(false)
   },
 )
+
+it.each(['direct', 'gossip'] as const)(
+  'a write during the leave of the service is saved or reported, with %s replication',
+  async (replication) => {
+    for (const delayMs of [0, 20, 40, 60, 150]) {
+      const cluster = new Cluster(1, 20)
+      const service = await cluster.start('service', undefined, { replication, dataDir: '/data' })
+      const [other, writer] = [
+        await cluster.start('other', service, { replication }),
+        await cluster.start('writer', service, { replication }),
+      ]
+      await cluster.wait(2000)
+      const leaving = service.node.leave()
+      await cluster.wait(delayMs)
+      await cluster.finish(writer.node.kv.key(key).set(1))
+      await cluster.finish(leaving)
+      await cluster.wait(3000)
+      await cluster.finish(other.node.leave())
+      const isTold = await cluster.finish(losesWrites(writer.node.leave()))
+      const { node } = await cluster.start('service', undefined, { dataDir: '/data' })
+      expect(isTold || node.kv.key(key).get() === 1, `after ${delayMs} ms`).toBe(true)
+    }
+  },
+)
