@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { DATA_WRITERS, importReleased } from '@hearsay/test-kit/releases.ts'
-import { bundleAt } from './propagation/build.mjs'
+import { bundle } from './messaging/build.mjs'
 import { median } from './statistics.mjs'
 
 const KEYS = 100_000
@@ -27,12 +27,9 @@ async function measure({ createNode, register }) {
 }
 
 export async function leaveCost({ quick }) {
-  const outfile = join(import.meta.dirname, '..', '.build', 'leave', 'node.mjs')
-  await bundleAt(undefined, {
-    stdin: { contents: "export * from '@hearsay/node'", resolveDir: import.meta.dirname },
-    outfile,
-  })
-  const sides = new Map([['this checkout', await import(pathToFileURL(outfile).href)]])
+  const outdir = join(import.meta.dirname, '..', '.build', 'leave')
+  await bundle({ stdin: { contents: "export * from '@hearsay/node'", resolveDir: import.meta.dirname }, outdir })
+  const sides = new Map([['this checkout', await import(pathToFileURL(join(outdir, 'stdin.mjs')).href)]])
   for (const commit of DATA_WRITERS.slice(-2)) sides.set(commit, await importReleased(commit, 'node'))
   const times = new Map([...sides.keys()].map((name) => [name, []]))
   for (let round = 0; round < (quick ? 1 : 5); round++)
