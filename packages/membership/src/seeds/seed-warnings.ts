@@ -4,7 +4,7 @@ import { NEVER } from '../table/deadlines.ts'
 import type { JoinedSeed } from './join-seeds.ts'
 
 /** How long a seed may give no reply before it is reported. Until then, it may be a member that has yet to start. */
-export const SEED_START_MS = 60_000
+const SEED_START_MS = 60_000
 const CHECK_EVERY_MS = 1000
 /** Failed seeds that are tracked for warnings. Those that have been reported are forgotten first. */
 export const MAX_FAILED_SEEDS = 10_000
