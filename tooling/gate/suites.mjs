@@ -16,6 +16,10 @@ import { randomInt } from 'node:crypto'
 const inLane = (lane, suites) => suites.map((suite) => ({ ...suite, lane }))
 const withOnlyNode = (suite) => ({ ...suite, needsOnlyNode: true })
 const inFull = (suite) => ({ ...suite, name: `${suite.name}, in full`, run: `HEARSAY_TEST_RUNS=full ${suite.run}` })
+const without = (suite, files) => ({
+  ...suite,
+  run: [suite.run, ...files.map((file) => `--exclude '**/${file}'`)].join(' '),
+})
 const simulate = (name, args) => ({ name, run: `npm run -s simulate -- ${args}`, shown: 30 })
 const bench = (name, args) => ({ name, run: `npm run bench -- ${args}`, shown: 40 })
 const buildPeers = (folder) =>
@@ -32,13 +36,23 @@ const interop = { name: 'interop', run: `npm run interop -- --exclude '**/*.sim.
 /** Its ring entries get no heartbeats, so they turn unhealthy if other suites slow a test down to half a minute. */
 const DOCTOR_TEST = 'doctor-deployments.nightly.test.ts'
 const doctor = { name: "doctor in Grafana's deployments", run: `npm run interop -- ${DOCTOR_TEST}` }
-const otherInterop = { ...interop, run: `${interop.run} --exclude '**/${DOCTOR_TEST}'` }
+/** They assert that dskit's members keep up, and log no timeout. Some of dskit's timeouts are 250 ms. */
+const DSKIT_DEADLINE_TESTS = ['releases.test.ts', 'ring-restart.test.ts', 'slow-member.test.ts']
+const dskitDeadlines = {
+  name: "interop within dskit's deadlines",
+  run: `${interop.run} --maxWorkers=1 ${DSKIT_DEADLINE_TESTS.map((file) => `test/${file}`).join(' ')}`,
+}
+const otherInterop = without(interop, [DOCTOR_TEST, ...DSKIT_DEADLINE_TESTS])
 const networkFaults = { name: 'network faults', run: 'npm run interop -- --root chaos', shown: 40 }
+/** Each of its members needs a tenth of a core. With less, a backlog grows until the confirmations time out. */
+const STORES_TEST = 'kv.test.ts'
+const storeFaults = { name: 'stores under network faults', run: `${networkFaults.run} ${STORES_TEST}` }
+const otherNetworkFaults = without(networkFaults, [STORES_TEST])
 const processes = { name: 'real processes', run: 'npx vitest run --root tests/programs/deployment' }
 /** The first uses both cores for minutes, which starves other suites. The second asserts a latency. */
 const LOAD_TESTS = ['replicated-store.test.ts', 'forwarding.nightly.test.ts']
 const loadTests = { name: 'real processes under load', run: [processes.run, ...LOAD_TESTS].join(' ') }
-const otherProcesses = { ...processes, run: `${processes.run} --exclude '**/{${LOAD_TESTS.join()}}'` }
+const otherProcesses = without(processes, LOAD_TESTS)
 const databases = { name: 'real databases', run: 'npm run databases', shown: 40 }
 const socketIo = { name: 'Socket.IO beside the Redis adapters', run: 'npx vitest run --root tests/programs/socket-io' }
 const browser = { name: 'browser', run: 'node tests/programs/browser/main.mjs' }
@@ -51,9 +65,8 @@ const releasedPrograms = { name: 'programs of releases', run: 'npm run test:rele
 
 /** Decides whether a change can land. The list is fixed, so that its meaning does not depend on the change. */
 const gate = [
-  ...inLane('exclusive', [withOnlyNode(unit)]),
+  ...inLane('exclusive', [withOnlyNode(unit), peers, loadTests, storeFaults, dskitDeadlines]),
   ...inLane('cpu', [
-    peers,
     withOnlyNode(scenarios),
     withOnlyNode(simulate('sampled simulations', 'sample')),
     { name: 'installing the packages', run: 'node tests/install/main.mjs install' },
@@ -67,9 +80,9 @@ const gate = [
     withOnlyNode({ name: 'quoted figures', run: 'npm run -s generate:quotes -- --check' }),
   ]),
   ...inLane('realtime', [
-    interop,
-    networkFaults,
-    processes,
+    otherInterop,
+    otherNetworkFaults,
+    otherProcesses,
     { name: 'running the packages', run: 'node tests/install/main.mjs run', shown: 40 },
     databases,
     // One worker each: with three, the databases' tests are starved, and lose their leases.
@@ -84,7 +97,7 @@ const gate = [
 /** Everything else, with fixed seeds. */
 const nightly = [
   // Starved of CPU time, a cluster of etcd elects no leader.
-  ...inLane('exclusive', [unit, peers, databases, loadTests, doctor].map(inFull)),
+  ...inLane('exclusive', [unit, peers, databases, loadTests, doctor, storeFaults, dskitDeadlines].map(inFull)),
   ...inLane('cpu', [
     { name: 'ways to install', run: 'node tests/install/installs.mjs', shown: 70 },
     inFull(scenarios),
@@ -107,7 +120,7 @@ const nightly = [
   ]),
   ...inLane('realtime', [
     { name: 'restarts beside dskit', run: 'npm run interop -- --root restarts', shown: 70 },
-    ...[networkFaults, otherProcesses, otherInterop, releasedPrograms, realtime, socketIo, browser].map(inFull),
+    ...[otherNetworkFaults, otherProcesses, otherInterop, releasedPrograms, realtime, socketIo, browser].map(inFull),
     inFull({ name: 'rooms in a browser', run: 'npx vitest run --root tests/programs/browser/rooms' }),
     bench('gossip settings beside dskit', '--gossip --quick'),
     bench('streams beside TLS', '--streams --quick'),
@@ -126,7 +139,7 @@ const withSeed = (suite) => ({ ...suite, run: `HEARSAY_TEST_SEED=${seed} ${suite
 
 /** Looks for new faults with a random seed, which each command contains, so that it can be repeated. */
 const explore = [
-  ...inLane('exclusive', [withSeed(inFull(unit))]),
+  ...inLane('exclusive', [withSeed(inFull(unit)), withSeed(storeFaults)]),
   ...inLane('cpu', [
     withSeed(inFull(scenarios)),
     simulate('random simulations', `sample --explore ${seed}`),
@@ -135,7 +148,6 @@ const explore = [
   ]),
   // In real time, a seed repeats the choices of a run, but not its timing.
   ...inLane('realtime', [
-    withSeed({ name: 'stores under network faults', run: 'npm run interop -- --root chaos kv.test' }),
     withSeed(inFull({ name: 'malformed input', run: 'npm run interop -- hostile' })),
     withSeed(inFull({ name: 'durable sharding', run: 'npx vitest run --root tests/programs/deployment durable' })),
     withSeed(inFull({ name: 'a scheduled job', run: 'npm run databases -- nightly-job' })),
