@@ -776,12 +776,11 @@ export class Ring {
   }
 
   /**
-   * Leaves the ring for at most 5 s if the instance has joined through this object, and then closes the object. A
-   * failure of the leave is logged.
+   * Leaves the ring if the instance has joined through this object, and then closes the object. Each shutdown hook has
+   * 5 s. Rejects like {@link leave}, and stays open if the instance goes on running because its data cannot be moved.
    */
   async [Symbol.asyncDispose](): Promise<void> {
-    if (this.#created?.isOver === false) await leaveOnDisposal(this, this.#options, this.#created.isLeaving)
-    await this.close()
+    await (this.#created?.isOver === false ? leaveOnDisposal(this, this.#created, this.#system) : this.close())
   }
 
   #stored(): RingDesc {

@@ -37,6 +37,7 @@ import { ClassicLifecycler } from './classic-lifecycler.ts'
 import { defaultIdConflict } from './default-id.ts'
 import { driveLifecycler, joinAdvice } from './driver.ts'
 import { Forgetter } from './forgetter.ts'
+import { DROP_LIMIT_MS, HOOK_LIMIT_MS, HookLimit } from './hook-limit.ts'
 import { BasicLifecycler, type Lifecycler, type LifecyclerEffect, type LifecyclerInput } from './lifecycler.ts'
 import {
   atMostTokens,
@@ -86,6 +87,7 @@ export class Registration {
   readonly joined: Promise<void>
   /** The shutdown hooks that ran during the leave. */
   readonly shutdown: ShutdownStep[] = []
+  readonly hookLimit: HookLimit
   /**
    * Whether the instance's state serves reads. A leave does not change it, since it may interrupt the loading of data.
    */
@@ -140,6 +142,7 @@ export class Registration {
       new TokenSaver(options.tokenStore, options.system ?? nodeSystem, (error) =>
         this.#warn('failed to save the tokens', { error: stringOf(error), code: 'HEARSAY_TOKENS_UNSAVED' }),
       )
+    this.hookLimit = new HookLimit(options.system ?? nodeSystem)
     this.#forgetter = new Forgetter(options)
     this.#claim = options.deaths?.marks?.claim(options.key, options.instance.id)
     this.joined = this.#joining.promise
@@ -324,7 +327,8 @@ export class Registration {
       throw this.#ended ?? failure
     }
     this.#isLeaving = true
-    await moves.dropSurplus().catch((error: RingError) => (this.#hookFailure ??= error))
+    const drop = () => moves.dropSurplus().catch((error: RingError) => (this.#hookFailure ??= error))
+    await this.hookLimit.run(DROP_LIMIT_MS, this.#outOfTime.signal, drop).catch((error) => this.#failed('drop', error))
     if (!isKept) await moves.stop()
     await this.#leave(moves.isSeated)
     if (failure) throw failure
@@ -365,20 +369,19 @@ export class Registration {
       else whenAborted(signal, () => resolve(false))
     })
     try {
-      return await Promise.race([detached(async () => hook(signal)).then(() => true), outOfTime])
+      return await Promise.race([this.hookLimit.run(HOOK_LIMIT_MS, signal, hook).then(() => true), outOfTime])
     } catch (error) {
-      const { instance, key } = this.#options
-      const reason = stringOf(error)
       if (name === 'onLeaving' && this.#join.onFlush && !signal.aborted)
-        this.#warn('onLeaving failed', { error: reason, code: 'HEARSAY_LEAVING_HOOK_FAILED' })
-      else
-        this.#hookFailure ??= new RingError(
-          'HOOK_FAILED',
-          `${instance.id} left ${key}, but ${name} failed: ${reason}`,
-          { cause: error },
-        )
+        this.#warn('onLeaving failed', { error: stringOf(error), code: 'HEARSAY_LEAVING_HOOK_FAILED' })
+      else this.#failed(name, error)
       return false
     }
+  }
+
+  #failed(hook: HookName | 'drop', cause: unknown): void {
+    const { instance, key } = this.#options
+    const message = `${instance.id} left ${key}, but ${hook} failed: ${stringOf(cause)}`
+    this.#hookFailure ??= new RingError('HOOK_FAILED', message, { cause })
   }
 
   #handle(effect: Exclude<LifecyclerEffect, { kind: 'edit' }>): void {

@@ -408,11 +408,6 @@ export type WarningCode =
    */
   | 'HEARSAY_PROFILE_MISSING'
   /**
-   * The leave at the end of `await using ring` failed or took over 5 s. The ring was still closed, so its entry may
-   * remain. Fix: await `ring.leave()` inside the block, to handle the error or to allow more time.
-   */
-  | 'HEARSAY_RING_DISPOSE_FAILED'
-  /**
    * This instance's ring entry was corrupt and has been repaired. Fix: if it recurs, look for another program that
    * writes to the ring.
    */

@@ -1,0 +1,41 @@
+/** Limits the application's hooks once a ring is being disposed of, since `await using` has no way to pass a signal. */
+import { detached, type Timers, whenAborted } from '@hearsay/runtime/internal'
+
+/** The time for each of `onDrain`, `onLeaving` and `onFlush`. */
+export const HOOK_LIMIT_MS = 5000
+/** The time for `handover.drop`, whose work grows with the data. */
+export const DROP_LIMIT_MS = 120_000
+
+export class HookLimit {
+  readonly #timers: Timers
+  readonly #started = new AbortController()
+
+  constructor(timers: Timers) {
+    this.#timers = timers
+  }
+
+  /** Applies the limit to every later hook, and from now on to one that is running. */
+  start(): void {
+    this.#started.abort()
+  }
+
+  /** Calls a hook. At the limit, aborts the hook's signal and rejects. `outOfTime` aborts it too, and ends the limit. */
+  async run(limitMs: number, outOfTime: AbortSignal, hook: (signal: AbortSignal) => unknown): Promise<void> {
+    const { promise: expired, reject } = Promise.withResolvers<never>()
+    const cut = new AbortController()
+    const stops: (() => void)[] = []
+    const stop = (): void => {
+      for (const each of stops.splice(0)) each()
+    }
+    const expire = (): void => {
+      reject(new Error(`it took over ${limitMs / 1000} s at the end of "await using". Await leave() inside the block`))
+      detached(() => cut.abort())
+    }
+    const arm = (): void => void stops.push(this.#timers.arm(limitMs, expire, true))
+    if (!outOfTime.aborted) {
+      stops.push(whenAborted(outOfTime, stop), whenAborted(this.#started.signal, arm))
+      if (this.#started.signal.aborted) arm()
+    }
+    await Promise.race([detached(async () => hook(AbortSignal.any([outOfTime, cut.signal]))), expired]).finally(stop)
+  }
+}
