@@ -57,9 +57,13 @@ export class ExpectedMembers {
    * seed's leave gets the store, but never lists the seed.
    */
   get isOwedToSeeds(): boolean {
-    const { seeds, hasMissedSaver } = this.#memberlist
-    const awaitsSaver = hasMissedSaver && !this.#hasListedSaver && this.#now < this.#createdAtMs + MISSING_MS
-    return seeds.areAllOthers && (!seeds.joined || !this.#hasListedPeer || awaitsSaver)
+    const { seeds } = this.#memberlist
+    return seeds.areAllOthers && (!seeds.joined || !this.#hasListedPeer || this.#awaitsUnlistedSaver)
+  }
+
+  /** Whether a member with a `dataDir` has left, and its disk is still meant to get this member's writes. */
+  get awaitsSaver(): boolean {
+    return this.#awaitsUnlistedSaver || this.missing().some(({ hasLeft }) => hasLeft)
   }
 
   /** Returns the live members, except those that are leaving without a `dataDir`. */
@@ -80,6 +84,11 @@ export class ExpectedMembers {
   /** Whether a new process has arrived since contact with a member was lost. */
   isReplaced(member: string): boolean {
     return this.connections?.isReplaced(member) ?? !this.#probed.has(member)
+  }
+
+  get #awaitsUnlistedSaver(): boolean {
+    const { seeds, hasMissedSaver } = this.#memberlist
+    return seeds.areAllOthers && hasMissedSaver && !this.#hasListedSaver && this.#now < this.#createdAtMs + MISSING_MS
   }
 
   get #now(): number {

@@ -55,7 +55,7 @@ function whyUnconfirmed({ isNameInUse, isUnjoinedJob, unmergedKeys, peers }: Lea
   if (unmergedKeys.length > 0)
     return `restored value of ${shown(unmergedKeys[0])} is lost, because its type is undeclared, or differs from the key's. Declare the type or delete the key, and restore again`
   if (peers.length === 0)
-    return 'writes may be lost, because its seeds stopped while it was joining. Repeat the writes when one has returned'
+    return 'writes may be lost, because a member that was meant to have them had stopped when it joined. Repeat the writes when that member has returned'
   if (peers.every(({ hasLeft }) => hasLeft))
     return `writes may be lost, because the members that save the store (${JSON.stringify(namesOf(peers))}) left before they confirmed them. Repeat the writes when one has returned, or use dataDir`
   return `writes may be lost, because no peer (${JSON.stringify(namesOf(peers))}) has confirmed them. Repeat the writes; ${REMEDY}`

@@ -69,8 +69,7 @@ export class WriteSafety implements WithoutHolder {
     const unsaved = keys.filter((key) => neverConfirmed.has(key) || log.latestOf(key) > this.#writesBeforeSaver)
     // Such a copy is no loss in a full stop, when no disk is waiting for the write, and no peer can still be running.
     const ofFullStop = unsaved.filter((key) => neverConfirmed.has(key))
-    const isForDisk = this.#expected.missing().some(({ hasLeft }) => hasLeft)
-    if (isForDisk || ofFullStop.length === unsaved.length) return { keys: unsaved, isFinal: true }
+    if (this.#expected.awaitsSaver || ofFullStop.length === unsaved.length) return { keys: unsaved, isFinal: true }
     const running = peers.filter(({ hasLeft }) => !hasLeft)
     const isFullStop =
       running.every(({ isHearsay }) => isHearsay) && this.refusals.areAllRefusing(running.map(({ address }) => address))

@@ -32,6 +32,34 @@ it.each(['leaves too', 'has crashed'])(
   },
 )
 
+/** A job that has written through a worker, some time after their service has left. */
+async function lateJob(delayMs: number) {
+  const cluster = new Cluster()
+  const service = await cluster.start('service', undefined, { dataDir: '/data' })
+  const worker = await cluster.start('worker', service)
+  await cluster.wait(2000)
+  await cluster.finish(service.node.leave())
+  await cluster.wait(delayMs)
+  const job = await cluster.start('job', worker)
+  await cluster.finish(job.node.kv.key(key).set(1))
+  await cluster.wait(500)
+  return { cluster, worker, job }
+}
+
+it.each([5000, 45_000])('a worker keeps the write of a job that starts %i ms after the service has left', async (ms) => {
+  const { cluster, job } = await lateJob(ms)
+  expect(await cluster.finish(losesWrites(job.node.leave()))).toBe(false)
+  const { node } = await cluster.start('service', undefined, { dataDir: '/data' })
+  await cluster.until(() => node.kv.key(key).get() !== undefined, 120_000)
+  expect(node.kv.key(key).get()).toBe(1)
+})
+
+it('a job that knows of the absent service is told if the worker with its write leaves first', async () => {
+  const { cluster, worker, job } = await lateJob(5000)
+  await cluster.finish(worker.node.leave())
+  expect(await cluster.finish(losesWrites(job.node.leave()))).toBe(true)
+})
+
 it('a gossiping job that restores only expired values leaves quietly', async () => {
   const cluster = new Cluster()
   const source = await cluster.start('source')
