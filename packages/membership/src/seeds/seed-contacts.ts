@@ -121,6 +121,11 @@ export class SeedContacts {
     return this.#member.machine.isSupplied
   }
 
+  /** Whether an older member had not joined when it arrived, and so has not brought the store. */
+  isUnjoinedElder(name: string): boolean {
+    return this.#member.machine.isUnjoinedElder(name)
+  }
+
   /** Returns the addresses of seeds, except this member's own. A port range on a host with a live member has none. */
   othersAmong(seeds: Iterable<string>): string[] {
     const addresses = new Set([...seeds].flatMap((seed) => this.#remembered.addressesOf(seed)))

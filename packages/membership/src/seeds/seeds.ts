@@ -122,8 +122,8 @@ export class Seeds {
   }
 
   /**
-   * True once the member has its cluster's store: it has joined a seed, or a member that started before it, and the
-   * state has arrived. Unless that came from a joined member, no seed may be awaited. A member without seeds counts as
+   * True once the member has its cluster's store: it has joined a seed, or an older member that had joined, and
+   * the state has arrived. Unless that came from a joined member, no seed may be awaited. A member without seeds counts as
    * joined, and so does one that is its own only seed, or has reached only itself through a load balancer for
    * `joinTimeoutMs`.
    */
@@ -389,8 +389,8 @@ export class Seeds {
     if ([...this.#plan.join.seeds].some((seed) => this.hasJoinedSeed(seed))) return true
     const members = this.#member.members()
     const ownMs = startedAtMs(members.find(({ isSelf }) => isSelf)!.incarnation) ?? Number.NEGATIVE_INFINITY
-    const isOlder = ({ status, incarnation }: Member): boolean =>
-      status === 'alive' && (startedAtMs(incarnation) ?? ownMs) < ownMs
+    const isOlder = ({ name, status, incarnation }: Member): boolean =>
+      status === 'alive' && (startedAtMs(incarnation) ?? ownMs) < ownMs && !this.#contacts!.isUnjoinedElder(name)
     // An older member in a port range may be just as far from the seeds.
     return !this.#member.portRange && members.some(isOlder)
   }
