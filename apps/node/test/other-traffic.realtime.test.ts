@@ -2,7 +2,7 @@
 // on loopback receive the traffic of other programs, and then that of members with other settings.
 import { readFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
-import { udpTcpTransport } from '@hearsay/transport'
+import { tcpTransport, udpTcpTransport } from '@hearsay/transport'
 import { authority } from '@hearsay/transport/test/certificates.ts'
 import { encodePacket, encodeStreamMessage, Keyring, labelHeader, Part, sealPacket } from '@hearsay/wire'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -100,8 +100,29 @@ describe('a misconfigured member', () => {
     ['another server name', setups.TLS, { ...tls, serverName: 'other' }],
   ])('with %s reports that itself, since its seed cannot tell it from a health check', async (_, ours, tls) => {
     const seed = await watched(ours)
-    const { blames } = await watched({ ...tcp, tls, join: [seed.node.address] })
-    await soon(() => expect(blames()).toEqual(['HEARSAY_SEED_UNREACHABLE', 'transport-tls-failed']))
+    const { node, blames } = await watched({ ...tcp, tls })
+    await node.join([seed.node.address])
+    await soon(() => expect(blames()).toEqual(['transport-tls-failed']))
+  })
+
+  it.each<[string, NodeOptions['tls']]>([
+    ['is signed by a CA that is not in', { ...tls, ca: foreign.cert }],
+    ['is not valid for the name other', { ...tls, serverName: 'other' }],
+  ])("fails its start if its seed's certificate %s", async (reason, tls) => {
+    const { node } = await watched(setups.TLS)
+    await expect(watched({ ...tcp, tls, join: [node.address] })).rejects.toMatchObject({
+      code: 'JOIN_FAILED',
+      message: expect.stringContaining(reason),
+    })
+  })
+
+  it('fails its start if its seed answers that it requires a certificate', async () => {
+    const { node } = await watched(setups['mutual TLS'])
+    const transport = tcpTransport({ bindAddress: '127.0.0.1', bindPort: 0, tls: { ca: ca.cert } })
+    await expect(start({ transport, logger: false, join: [node.address] })).rejects.toMatchObject({
+      code: 'JOIN_FAILED',
+      message: expect.stringContaining('requires a client certificate'),
+    })
   })
 
   it.each(Object.entries({ label: setups['a label'], key: setups['a key'] }))(

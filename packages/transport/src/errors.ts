@@ -57,6 +57,8 @@ export class TransportError extends Error {
 
   readonly code: TransportErrorCode
   readonly address: string | undefined
+  /** @internal Set if either side has rejected the other's certificate. A hang-up does not show that. */
+  declare isCertificateRejected?: true
 
   constructor(code: TransportErrorCode, message: string, address?: string, options?: ErrorOptions) {
     super(message, options)

@@ -203,8 +203,8 @@ export class Memberlist {
    *
    * With `join`, it also joins those seeds, and resolves when the member is ready: its store has the seeds' state, and
    * every live member knows it. Messages and requests wait until the next event loop turn, so that you can add
-   * handlers first. Rejects with `NAME_IN_USE` if a running member has this name, and with `JOIN_FAILED` if over half
-   * of the seeds' addresses answer with another encryption key.
+   * handlers first. Rejects with `NAME_IN_USE` if a running member has this name, and with `JOIN_FAILED` if most
+   * seeds answer with another encryption key, or fail the check of a TLS certificate.
    *
    * If the start fails, the member is closed.
    */

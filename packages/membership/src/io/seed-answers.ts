@@ -7,6 +7,12 @@ const MAX_SEED_ANSWERS = 10_000
 /** Matches the errors with which memberlist, and hearsay, answer a request that has another key or none. */
 const KEY_ERROR = /decrypt|is (not )?encrypted/i
 
+/** An answer that shows that the two members have credentials of different clusters. */
+export interface Mismatch {
+  readonly of: 'key' | 'certificate'
+  readonly reason: string
+}
+
 export interface SeedAnswer {
   /** The `unjoined` of the latest push/pull reply that had one. */
   readonly unjoined?: number | undefined
@@ -18,8 +24,8 @@ export interface SeedAnswer {
   readonly silentAtMs?: number | undefined
   /** When the first of those timeouts occurred. */
   readonly silentSinceMs?: number | undefined
-  /** The failure reason, if the latest reply showed another encryption key. */
-  readonly keyMismatch?: string
+  /** Set if the latest answer was one. */
+  readonly mismatch?: Mismatch
   /** Set if only the local member has replied. */
   readonly isSelf?: true
 }
@@ -33,7 +39,7 @@ export class SeedAnswers {
 
   replied(address: string, reply: StreamMessage, now: number): void {
     if (reply.type === 'error' && KEY_ERROR.test(reply.error))
-      return this.mismatched(address, `${address} refused: ${reply.error}`)
+      return this.mismatched(address, { of: 'key', reason: `${address} refused: ${reply.error}` })
     if (reply.type !== 'push-pull' || !(reply.unjoined || reply.membersOnly)) return this.forget(address)
     // Behind a load balancer, one backend's reply says nothing about another.
     const { silentAtMs, silentSinceMs, unjoined, unjoinedAtMs } = this.get(address) ?? {}
@@ -41,13 +47,13 @@ export class SeedAnswers {
     this.#set(address, { silentAtMs, silentSinceMs, ...latest, isJoined: !reply.unjoined })
   }
 
-  mismatched(address: string, keyMismatch: string): void {
-    this.#set(address, { keyMismatch })
+  mismatched(address: string, mismatch: Mismatch): void {
+    this.#set(address, { mismatch })
   }
 
   ledBack(address: string): void {
     const answer = this.get(address) ?? {}
-    if (!answer.unjoined && !answer.isJoined && !answer.keyMismatch) this.#set(address, { ...answer, isSelf: true })
+    if (!answer.unjoined && !answer.isJoined && !answer.mismatch) this.#set(address, { ...answer, isSelf: true })
   }
 
   timedOut(address: string, now: number): void {

@@ -3,7 +3,7 @@
  * ones negative IDs.
  */
 import { invariant, messageOf, sumOf, textProperty } from '@hearsay/runtime/internal'
-import type { StreamHandler, TransportStream } from '@hearsay/transport'
+import type { StreamHandler, TransportError, TransportStream } from '@hearsay/transport'
 import {
   type Ack,
   type Compression,
@@ -195,7 +195,9 @@ export class Streams {
       (stream) => this.#runExchange(effect, stream, abort.signal),
       (error: unknown) => {
         const code = textProperty(error, 'code')
-        this.#answersFor(effect)?.forget(effect.to)
+        const answers = this.#answersFor(effect)
+        if (isCertificateRejected(error)) answers?.mismatched(effect.to, { of: 'certificate', reason: error.message })
+        else answers?.forget(effect.to)
         this.#fail(effect, false, messageOf(error), {
           isRefused: code === 'DIAL_REFUSED',
           isRejected: code === 'TLS_FAILED',
@@ -517,7 +519,7 @@ export class Streams {
         const tlsHint =
           stream.usesTls && transfer.receivedBytes === 0 ? ", or reject this member's TLS certificate" : ''
         const reason = unreadableAnswer(effect.to, refusal) + tlsHint
-        if (isKeyMismatch(refusal)) fail(reason, true, () => answers?.mismatched(effect.to, reason))
+        if (isKeyMismatch(refusal)) fail(reason, true, () => answers?.mismatched(effect.to, { of: 'key', reason }))
         else fail(reason, transfer.receivedBytes > 0)
       }
     }
@@ -543,7 +545,11 @@ export class Streams {
       },
       onClose: (error) => {
         if (reader.isExpanding) return
-        if (effect.expectReply && transfer.receivedBytes === 0 && isReset(error)) fail(`${effect.to} ${meanings.empty}`)
+        // With TLS 1.3, the verdict on this member's certificate follows the handshake.
+        if (isCertificateRejected(error))
+          fail(error.message, true, () => answers?.mismatched(effect.to, { of: 'certificate', reason: error.message }))
+        else if (effect.expectReply && transfer.receivedBytes === 0 && isReset(error))
+          fail(`${effect.to} ${meanings.empty}`)
         else if (effect.expectReply || error || transfer.sentBytes === 0)
           fail(`${effect.to} closed the stream${error ? `: ${error.message}` : ''}`)
         else finish(() => this.#done({ kind: 'stream-done', exchange: effect.exchange }))
@@ -649,6 +655,8 @@ const meanings: Readonly<Partial<Record<Refusal['reason'], string>>> = {
 
 /** Returns whether the peer closed the connection with data unread, as Go members do when they reject a request. */
 const isReset = (error: Error | undefined): boolean => ['ECONNRESET', 'EPIPE'].includes(String(Object(error).code))
+
+const isCertificateRejected = (error: unknown): error is TransportError => Object(error).isCertificateRejected === true
 
 /** Describes an undecodable reply in one sentence that begins with the peer's address. */
 export const unreadableAnswer = (peer: string, { reason, detail }: Refusal): string =>

@@ -4,6 +4,7 @@ import type { Listening } from '@hearsay/transport'
 import { parseAddress } from '@hearsay/wire'
 import { livePeerAt } from '../io/live-peers.ts'
 import type { Counters } from '../io/metrics.ts'
+import type { Mismatch } from '../io/seed-answers.ts'
 import type { Streams } from '../io/streams.ts'
 import type { Machine } from '../machine/machine.ts'
 import type { Admission } from '../options/admission.ts'
@@ -132,15 +133,22 @@ export class SeedContacts {
     return [...addresses].filter((address) => !(this.#range?.isLiveHost(address) || this.#isOwnEndpoint(address)))
   }
 
-  /** Returns the reasons of the seeds' addresses that have answered with another key, if they are over half. */
-  keyMismatches(seeds: ReadonlySet<string>): string[] {
+  /**
+   * Returns the answers with another key or certificate, if they show that this member is the one that is wrong: they
+   * come from over half of the seeds' addresses, or from several that outnumber its peers while it lacks the store.
+   */
+  mismatches(seeds: ReadonlySet<string>): Mismatch[] {
     const answers = this.othersAmong(seeds).map((address) => this.#member.streams.answers.get(address))
-    const reasons = answers.flatMap((answer) => answer?.keyMismatch ?? [])
+    const mismatches = answers.flatMap((answer) => answer?.mismatch ?? [])
     // A name without an address may be that of a member that has yet to start.
     const isUnlisted = (seed: string): boolean =>
       this.#remembered.addressesOf(seed).length === 0 || (this.#range !== undefined && this.isSeedAlive(seed))
     const count = answers.filter((answer) => !answer?.isSelf).length + [...seeds].filter(isUnlisted).length
-    return reasons.length > count / 2 ? reasons : []
+    const { machine } = this.#member
+    // A single answer may come from a reused address, while the good seeds have yet to start.
+    const isOutnumbered = mismatches.length > Math.max(1, machine.memberCount() - 1)
+    const lacksStore = !machine.isSupplied && !machine.isFetchingState
+    return mismatches.length > count / 2 || (isOutnumbered && lacksStore) ? mismatches : []
   }
 
   /** Throws `CONFIG_INVALID` if a seed is beyond loopback, and no option says who may join. */

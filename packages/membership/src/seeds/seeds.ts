@@ -37,8 +37,12 @@ const NAME_RELEASE_MS = 3000
 const AWAIT_MS = 10_000
 const AWAIT_POLL_MS = 10
 const STATE_POLL_MS = 50
-/** Addresses whose reasons a failure for another key lists. */
-const MAX_KEY_REASONS = 3
+/** Addresses whose reasons a failure for another key or certificate lists. */
+const MAX_MISMATCH_REASONS = 3
+const MISMATCH_ADVICE = {
+  key: 'most seeds answered with another key; give this member the same encryption keys',
+  certificate: "a TLS certificate was rejected with most seeds; give this member the cluster's CA and server name",
+} as const
 /**
  * Delay before the seeds are examined after a change. Without it, the check of a suspect seed would fall due together
  * with the end of the suspicion, and dial a member that is about to be declared dead.
@@ -247,13 +251,13 @@ export class Seeds {
     const retryUntilMs = this.#system.now() + UNANSWERED_MS
     for (;;) {
       if (this.#nameFailure()) reachedCount = await this.#outlastNameHolder()
-      const failure = this.#nameFailure() ?? this.#keyFailure()
+      const failure = this.#nameFailure() ?? this.#mismatchFailure()
       if (failure) return failure
       // A member whose state is still arriving has been reached, unless the transfer breaks off.
       const transferringCount = Number(this.#member.isFetchingState)
       await this.#awaitSeeds(untilMs, signal)
       await this.#awaitState()
-      const lateFailure = this.#keyFailure()
+      const lateFailure = this.#mismatchFailure()
       if (lateFailure || !requireJoin) return this.#nameFailure() ?? lateFailure
       if (!this.#isAlone) reachedCount = this.joined ? Math.max(reachedCount + transferringCount, 1) : 0
       const leftMs = untilMs - this.#system.now() - RETRY_MS
@@ -619,10 +623,11 @@ export class Seeds {
     return message === undefined ? undefined : { code: 'NAME_IN_USE', message, seeds: this.status() }
   }
 
-  #keyFailure(): JoinFailure | undefined {
-    const reasons = this.#contacts!.keyMismatches(this.#plan.join.seeds).slice(0, MAX_KEY_REASONS)
-    if (reasons.length === 0) return undefined
-    const what = 'most seeds answered with another key; give this member the same encryption keys, or correct its seeds'
+  #mismatchFailure(): JoinFailure | undefined {
+    const mismatches = this.#contacts!.mismatches(this.#plan.join.seeds).slice(0, MAX_MISMATCH_REASONS)
+    if (mismatches.length === 0) return undefined
+    const what = `${MISMATCH_ADVICE[mismatches[0]!.of]}, or correct its seeds`
+    const reasons = mismatches.map(({ reason }) => reason)
     return { code: 'JOIN_FAILED', message: `${what}: ${reasons.join('; ')}`, seeds: this.status() }
   }
 

@@ -129,9 +129,9 @@ describe('TLS', () => {
     const files = [`tls-key-path=${keyPath}`, `tls-ca-path=${write('d', ours.cert)}`]
     const local = ['bind-addr=127.0.0.1', 'bind-port=0']
     const first = await createNode(options(...start, ...files, ...local, 'nodename=first'))
-    const second = await createNode(options(...start, ...files, ...local, 'nodename=second', `join=${first.address}`))
-    const told = JSON.stringify(second.seeds())
-    await Promise.all([first.close(), second.close()])
+    const second = createNode(options(...start, ...files, ...local, 'nodename=second', `join=${first.address}`))
+    const told = await second.then((node) => node.close(), String)
+    await first.close()
     expect(told).toContain(
       'not valid for the name 127.0.0.1, but for DNS:member.example; set -memberlist.tls-server-name',
     )

@@ -21,7 +21,7 @@ import { type BindOptions, bindChecks } from './bind-options.ts'
 import { encodePacketFrame, PacketReader, type PacketReaderEvents, streamConnection } from './dskit-packets.ts'
 import { SocketTransport } from './socket-transport.ts'
 import { type Connection, SocketStream } from './tcp.ts'
-import { acceptTls, afterDialError, isCertificateRejected, TlsIdentity } from './tls.ts'
+import { acceptTls, afterDialError, TlsIdentity } from './tls.ts'
 import type { TlsOptions } from './tls-options.ts'
 import { type WaitingPacket, WriterPool } from './writer-pool.ts'
 
@@ -191,7 +191,7 @@ class DskitTcpTransport extends SocketTransport {
       return await super.dial(to, options)
     } catch (error) {
       // The peer sees only a hang-up, which it cannot tell from a health check.
-      if (this.tls && error instanceof TransportError && isCertificateRejected(error.cause, this.tls))
+      if (error instanceof TransportError && error.isCertificateRejected)
         this.counters.dropped('tls-failed', to, error.message)
       throw error
     }

@@ -296,12 +296,14 @@ export function dialTlsError(to: Address, cause: unknown, identity: TlsIdentity)
     (isHangUp(code)
       ? `${to} closed the connection during the TLS handshake: it may not use TLS`
       : `the TLS handshake with ${to} failed: ${code}`)
-  return new TransportError('TLS_FAILED', `${sentence}.`, to, { cause })
+  return tlsFailed(sentence, to, cause, identity)
 }
 
-/** Returns whether a dial failed because either side rejected the other's certificate. */
-export const isCertificateRejected = (cause: unknown, identity: TlsIdentity): boolean =>
-  isAboutCertificate(systemCode(cause), identity)
+function tlsFailed(sentence: string, to: Address, cause: unknown, identity: TlsIdentity): TransportError {
+  const error = new TransportError('TLS_FAILED', `${sentence}.`, to, { cause })
+  if (isAboutCertificate(systemCode(cause), identity)) error.isCertificateRejected = true
+  return error
+}
 
 const isAboutCertificate = (code: string, identity: TlsIdentity): boolean =>
   code === NAME_MISMATCH || certificateFault(code, '', identity) !== undefined || /_ALERT_.*(CERT|_CA$)/.test(code)
@@ -319,7 +321,7 @@ export function afterDialError(to: Address, cause: Error, hasReceivedData: boole
       ? `${to} closed the connection right after the TLS handshake: it may require a client certificate from a CA that it trusts` +
         (identity.hasCertificate ? '' : `, and none is configured (set ${identity.certificateOptions})`)
       : undefined)
-  return sentence === undefined ? cause : new TransportError('TLS_FAILED', `${sentence}.`, to, { cause })
+  return sentence === undefined ? cause : tlsFailed(sentence, to, cause, identity)
 }
 
 /** Describes why the TLS handshake of an inbound connection failed. */

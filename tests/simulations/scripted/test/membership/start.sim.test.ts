@@ -2,12 +2,12 @@
 // programs start as quickly as ever. Method: nodes and composed members on virtual time.
 import { register } from '@hearsay/kv'
 import type { NodeOptions } from '@hearsay/node'
-import { LoadBalancer } from '@hearsay/simulator'
+import { type HostProcess, LoadBalancer } from '@hearsay/simulator'
 import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import { composed, startComposed } from '@hearsay/test-kit/simulation/composed.ts'
 import { hostAddress } from '@hearsay/test-kit/simulation/hosts.ts'
 import { codeLogger } from '@hearsay/test-kit/simulation/loggers.ts'
-import type { TransportStream } from '@hearsay/transport'
+import { TransportError, type TransportStream } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
 
 const KEYS = 100
@@ -127,6 +127,35 @@ it('a member whose only seed has not found its own seed starts at once, and is j
   await scene.seed()
   await scene.wait(10_000)
   expect(viewOf(member)).toEqual([true, KEYS])
+})
+
+describe('a member whose seed is down, and which an older member joins', () => {
+  it.each([undefined, '/data'])(
+    'is not joined if that one is a job that waits for it, with dataDir %s',
+    async (dataDir) => {
+      const scene = new Scene()
+      await scene.finish((await scene.seed({ dataDir })).node.leave())
+      const starting = scene.spawnAll({ j: 's' })[0]!
+      await scene.wait(2)
+      const { node } = await scene.start('s', undefined, { dataDir, join: scene.addresses('x') })
+      const job = await scene.finish(starting)
+      await scene.wait(120_000)
+      expect(node.members()).toHaveLength(2)
+      expect([node.joined, job.node.joined]).toEqual([false, dataDir !== undefined])
+      await scene.start('x')
+      await scene.until(() => node.joined && job.node.joined, 120_000)
+    },
+  )
+
+  it('is joined if that one has the store', async () => {
+    const scene = new Scene()
+    const seed = await scene.seed()
+    await scene.start('a', seed)
+    await scene.finish(seed.node.leave())
+    const next = await scene.start('s', undefined, { join: scene.addresses('x') })
+    await scene.until(() => next.node.joined, 120_000)
+    expect(viewOf(next)).toEqual([true, KEYS])
+  })
 })
 
 describe('a spare or stale seed', () => {
@@ -255,6 +284,26 @@ describe('encryption keys', () => {
     )
   })
 
+  it.each<Record<string, string>>([{ a: 'staxy' }, { a: 'stabx', b: 'stabx' }])(
+    'new replicas with another key and the seeds %j fail beside two old ones',
+    async (seeds) => {
+      const scene = new Scene()
+      await scene.finish(Promise.all(scene.spawnAll({ s: 'st', t: 'st' }, { encryptionKeys: keysOf(1) })))
+      const starts = scene.spawnAll(seeds, { encryptionKeys: keysOf(2) })
+      expect(await scene.finish(Promise.allSettled(starts))).toMatchObject(
+        starts.map(() => ({ reason: { code: 'JOIN_FAILED' } })),
+      )
+    },
+  )
+
+  it('two reused addresses and a stale one fail no start if a seed supplies the store', async () => {
+    const scene = new Scene()
+    await scene.seed({ encryptionKeys: keysOf(1) })
+    await scene.finish(Promise.all(scene.spawnAll({ x: '', y: '' }, { encryptionKeys: keysOf(2) })))
+    const [start] = scene.spawnAll({ a: 'xyzs' }, { encryptionKeys: keysOf(1) })
+    expect(viewOf(await scene.finish(start!))).toEqual([true, KEYS])
+  })
+
   it('a start fails if its seed answers late with another key', async () => {
     const scene = new Scene()
     ;(await scene.start('s', undefined, { encryptionKeys: keysOf(1) })).process.pause(11_000)
@@ -289,6 +338,33 @@ describe('encryption keys', () => {
       await scene.finish(previous.node.leave())
       previous = next
     }
+  })
+})
+
+describe('a failed TLS handshake', () => {
+  /** Starts a member whose handshakes with `x` fail. The simulated network has no TLS of its own. */
+  async function start(seeds: string, isCertificateRejected: boolean) {
+    const scene = new Scene()
+    await scene.seed()
+    const wrap = ({ transport }: HostProcess['options']) => {
+      const dial = transport.dial.bind(transport)
+      const error = Object.assign(new TransportError('TLS_FAILED', 'it failed'), { isCertificateRejected })
+      transport.dial = (to, options) => (scene.addresses('x').includes(to) ? Promise.reject(error) : dial(to, options))
+      return transport
+    }
+    return scene.start('a', undefined, { join: scene.addresses(seeds), sidecar: { wrap } })
+  }
+
+  it('fails a start if the certificate of the only other seed is rejected', async () => {
+    await expect(start('ax', true)).rejects.toMatchObject({
+      code: 'JOIN_FAILED',
+      message: expect.stringContaining('TLS certificate'),
+    })
+  })
+
+  it('fails no start if the seed has merely hung up, or is one among good seeds', async () => {
+    expect(viewOf(await start('ax', false))).toEqual([false, 0])
+    expect(viewOf(await start('asx', true))).toEqual([true, KEYS])
   })
 })
 

@@ -46,13 +46,16 @@ async function lateJob(delayMs: number) {
   return { cluster, worker, job }
 }
 
-it.each([5000, 45_000])('a worker keeps the write of a job that starts %i ms after the service has left', async (ms) => {
-  const { cluster, job } = await lateJob(ms)
-  expect(await cluster.finish(losesWrites(job.node.leave()))).toBe(false)
-  const { node } = await cluster.start('service', undefined, { dataDir: '/data' })
-  await cluster.until(() => node.kv.key(key).get() !== undefined, 120_000)
-  expect(node.kv.key(key).get()).toBe(1)
-})
+it.each([5000, 45_000])(
+  'a worker keeps the write of a job that starts %i ms after the service has left',
+  async (ms) => {
+    const { cluster, job } = await lateJob(ms)
+    expect(await cluster.finish(losesWrites(job.node.leave()))).toBe(false)
+    const { node } = await cluster.start('service', undefined, { dataDir: '/data' })
+    await cluster.until(() => node.kv.key(key).get() !== undefined, 120_000)
+    expect(node.kv.key(key).get()).toBe(1)
+  },
+)
 
 it('a job that knows of the absent service is told if the worker with its write leaves first', async () => {
   const { cluster, worker, job } = await lateJob(5000)
