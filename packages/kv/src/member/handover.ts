@@ -117,20 +117,20 @@ export class Handover {
     // Another leaving member may have just handed its store to this one.
     await this.#limit.allows(this.#store.idle())
     this.#editCount = this.#store.link.log.editCount
-    this.#wasPushed = this.#isHeldBy([...this.#attempts.keys()].filter((name) => this.#hasAnswered(name, 'push-pull')))
+    this.#wasPushed = this.#isHeldBy([...this.#attempts.keys()].filter((name) => this.hasAnswered(name, 'push-pull')))
     this.#isFinal = true
     await this.wait()
   }
 
   /** The live members that have sent no leave notice. */
-  staying(): string[] {
+  #staying(): string[] {
     const { sent, departures } = this.#store.link
     return (sent.host?.memberNames?.() ?? []).filter((name) => !departures.isLeaving(name))
   }
 
   /** Whether members that stay have confirmed all of the store that they are sent. */
   get isHeld(): boolean {
-    return this.#isHeldBy(this.staying().filter((name) => this.#hasAnswered(name)))
+    return this.#isHeldBy(this.#staying().filter((name) => this.hasAnswered(name)))
   }
 
   /**
@@ -138,13 +138,9 @@ export class Handover {
    * or because the others have stopped too, which a member that has left is not always told.
    */
   get wasHeld(): boolean {
-    const staying = this.staying()
+    const staying = this.#staying()
     const isOver = this.#limit.atMost(POLL_MS) === 0 || staying.every((name) => this.hasFailed(name))
     return this.#wasPushed && staying.length > 0 && isOver
-  }
-
-  hasAnswered(member: string): boolean {
-    return this.#hasAnswered(member)
   }
 
   /** Whether a member has answered that it does not keep some key. */
@@ -168,7 +164,7 @@ export class Handover {
     const now = this.#limit.timers.now()
     if (
       this.#store.link.peers?.connectionId(member) !== undefined &&
-      !this.#hasAnswered(member) &&
+      !this.hasAnswered(member) &&
       this.#mayAsk(member, now)
     )
       this.#ask(member, 'connection', now)
@@ -183,7 +179,7 @@ export class Handover {
     return this.#routeTo(member) === 'connection'
   }
 
-  runsHearsay(member: string): boolean {
+  #runsHearsay(member: string): boolean {
     return runsHearsay(this.#members.member(member)?.incarnation ?? 0)
   }
 
@@ -197,10 +193,10 @@ export class Handover {
     wait.bulkBytes = bulkBytes
     const quietFor = (sinceMs: number): number => now - Math.max(sinceMs, this.#progressAtMs)
 
-    const staying = this.staying()
+    const staying = this.#staying()
     const connected = isHeld ? [] : this.#unanswered('connection', this.#peers.links.overlay.peerNames(), now)
     this.#askConnected(connected, Math.min(transferSinceMs, this.#joinsSince(now)), now)
-    const isPushed = staying.some((name) => this.#hasAnswered(name, 'push-pull'))
+    const isPushed = staying.some((name) => this.hasAnswered(name, 'push-pull'))
     // Go members cannot keep hearsay's own types, but should get theirs even if a hearsay member holds them.
     const needsPush = !isPushed && (!isHeld || this.#codecIds.some((codecId) => !codecId.startsWith('hearsay.')))
     const pushed = needsPush ? this.#unanswered('push-pull', staying, now) : []
@@ -252,7 +248,7 @@ export class Handover {
     if (now - Math.max(...this.#startsInFlight(members)) < QUIET_MS) return
     const needsHearsay = this.#codecIds.some((codecId) => this.#store.link.isOnlyForHearsay(codecId))
     const rank = (name: string): number =>
-      8 * Number(needsHearsay && !this.runsHearsay(name)) +
+      8 * Number(needsHearsay && !this.#runsHearsay(name)) +
       4 * (this.#attempts.get(name)?.failures ?? 0) +
       2 * Number(this.#members.member(name)?.status !== 'alive') +
       Number(!this.#attempts.has(name))
@@ -294,7 +290,7 @@ export class Handover {
   #pushPull(member: string): Promise<string[]> {
     const store = this.#store
     const { link } = store
-    const isHearsay = this.runsHearsay(member)
+    const isHearsay = this.#runsHearsay(member)
     const exchange = async (): Promise<Shown | undefined> => {
       const members = this.#members
       const isAnswered = await (this.#isFinal ? members.exchangeAfterLeave(member) : members.exchangeWith(member))
@@ -321,7 +317,7 @@ export class Handover {
     const { departures } = this.#store.link
     const isInterrupted = route === 'connection' && now - this.#progressAtMs < QUIET_MS
     return members.filter((name) => {
-      if (departures.isLeaving(name) || this.#routeTo(name) !== route || this.#hasAnswered(name)) return false
+      if (departures.isLeaving(name) || this.#routeTo(name) !== route || this.hasAnswered(name)) return false
       const attempt = this.#attempts.get(name)
       if (attempt?.route !== route || isInterrupted) return true
       // A member that cannot be reached has probably crashed.
@@ -353,11 +349,11 @@ export class Handover {
   }
 
   /** Whether the member's current process has answered for the store as it was at the start of the latest wait. */
-  #hasAnswered(member: string, route?: Route): boolean {
+  hasAnswered(member: string, route?: Route): boolean {
     const attempt = this.#attempts.get(member)
     if (!attempt?.isAnswered || attempt.route !== (route ?? attempt.route)) return false
     // Without a connection, a hearsay member gets no leave notice, and may rely on this one until the announcement.
-    const isReliable = attempt.route === 'connection' || attempt.isFinal === this.#isFinal || !this.runsHearsay(member)
+    const isReliable = attempt.route === 'connection' || attempt.isFinal === this.#isFinal || !this.#runsHearsay(member)
     const isCurrent = attempt.incarnation === this.#members.member(member)?.incarnation
     return isReliable && isCurrent && attempt.editCount >= this.#editCount
   }
@@ -365,7 +361,7 @@ export class Handover {
   /** Whether one of these members, which have answered, keeps each key. Go members are not meant to keep every type. */
   #isHeldBy(members: readonly string[]): boolean {
     const { link } = this.#store
-    const hasHearsayPeer = link.filter === undefined || this.staying().some((name) => this.runsHearsay(name))
+    const hasHearsayPeer = link.filter === undefined || this.#staying().some((name) => this.#runsHearsay(name))
     const isNeeded = (codecId: string): boolean => hasHearsayPeer || !link.isOnlyForHearsay(codecId)
     const [fewest, ...others] = members.map((name) => this.#attempts.get(name)!.refused).sort((a, b) => a.size - b.size)
     if (fewest === undefined) return !this.#codecIds.some(isNeeded)

@@ -75,10 +75,6 @@ export class SeedAddresses {
     return intervalMs > 0 && table.status(table.selfIndex) === 'alive'
   }
 
-  has(address: string): boolean {
-    return this.#seeds.has(address)
-  }
-
   /** Replaces the addresses, none of which may be the local member's. */
   set(addresses: readonly string[], now: number): void {
     const seedAt = (address: string): SeedAddress => this.#seeds.get(address) ?? { address, phase: idle('alive', now) }

@@ -193,11 +193,6 @@ export class Seeds {
     )
   }
 
-  /** Whether a seed last resolved to this address of another member. */
-  includes(address: string): boolean {
-    return this.#contacts?.addresses.has(address) ?? false
-  }
-
   isSeedAlive(seed: string): boolean {
     return this.#contacts?.isSeedAlive(seed) ?? false
   }
