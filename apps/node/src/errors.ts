@@ -10,9 +10,9 @@ export type NodeErrorCode =
   /** One or more options are invalid; `problems` lists all of them. Fix: correct each option named in the message. */
   | 'CONFIG_INVALID'
   /**
-   * Most seeds have another encryption key or TLS CA, or too few members were joined, either with `requireJoin` or after
-   * `joinRetry.maxRetries` rounds. Fix: check `seeds` for the reason each seed failed; docs/troubleshooting.md explains
-   * the reasons.
+   * Most seeds have another encryption key or TLS CA, or too few members were joined, either with `requireJoin` or
+   * after `joinRetry.maxRetries` rounds. Fix: check `seeds` for the reason each seed failed; docs/troubleshooting.md
+   * explains the reasons.
    */
   | 'JOIN_FAILED'
   /**

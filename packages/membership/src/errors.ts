@@ -41,8 +41,8 @@ export type MemberlistErrorCode =
   /** Reading or writing the incarnation store failed. Fix: resolve the error in `cause`. */
   | 'INCARNATION_STORE'
   /**
-   * Most seeds of `start({ join })` have another encryption key, or its `SeedJoiner` has `requireJoin` and reached too
-   * few members. Fix: check `cause.seeds` for the reason each seed failed.
+   * Most seeds of `start({ join })` have another encryption key or TLS CA, or its `SeedJoiner` has `requireJoin` and
+   * reached too few members. Fix: check `cause.seeds` for the reason each seed failed.
    */
   | 'JOIN_FAILED'
   /** `start({ join })` found another live member with this name. Fix: give each member a unique name, or none. */
