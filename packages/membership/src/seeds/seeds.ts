@@ -126,8 +126,8 @@ export class Seeds {
   }
 
   /**
-   * True once the member has its cluster's store: it has joined a seed, or an older member that had joined, and
-   * the state has arrived. Unless that came from a joined member, no seed may be awaited. A member without seeds counts as
+   * True once the member has its cluster's store: it has joined a seed, or an older member that had joined, and the
+   * state has arrived. Unless that came from a joined member, no seed may be awaited. A member without seeds counts as
    * joined, and so does one that is its own only seed, or has reached only itself through a load balancer for
    * `joinTimeoutMs`.
    */

@@ -19,7 +19,7 @@ export class HookLimit {
     this.#started.abort()
   }
 
-  /** Calls a hook. At the limit, aborts the hook's signal and rejects. `outOfTime` aborts it too, and ends the limit. */
+  /** Calls a hook. At the limit, aborts its signal and rejects. `outOfTime` aborts it too, and ends the limit. */
   async run(limitMs: number, outOfTime: AbortSignal, hook: (signal: AbortSignal) => unknown): Promise<void> {
     const { promise: expired, reject } = Promise.withResolvers<never>()
     const cut = new AbortController()
