@@ -85,7 +85,7 @@ export type RingErrorCode =
   | 'MOVE_BLOCKED'
   /**
    * The ring has instances with and without `handover`, so no data can move. Fix: pass `handover` in every program
-   * that joins the ring.
+   * that joins the ring. To add or remove the hooks, move the data to a ring with another key.
    */
   | 'MOVE_UNSUPPORTED'
   /** The ring was closed. Fix: no action is needed. */

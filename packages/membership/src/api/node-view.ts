@@ -109,8 +109,8 @@ export class NodeView {
   }
 
   problems(): readonly MemberProblem[] {
-    const { messaging, store } = this.#memberlist.parts
-    const own = [this.#memberlist, messaging, store].flatMap((part) => part?.problems() ?? [])
+    const { messaging, store, rings } = this.#memberlist.parts
+    const own = [this.#memberlist, messaging, store, rings].flatMap((part) => part?.problems() ?? [])
     return [...own, ...this.#problemSources.flatMap((source) => source())]
   }
 

@@ -20,6 +20,7 @@ import { PortRangeJoiner } from './port-range.ts'
 import { RememberedSeeds } from './remembered-seeds.ts'
 import { type ResolvedSeed, refusedSeeds, resolveSeed, SharedLookups } from './resolve-seed.ts'
 import { SeedAddresses } from './seed-addresses.ts'
+import { isList } from './seed-lists.ts'
 
 type JoinReason = Pick<JoinCommand, 'purpose' | 'history'>
 
@@ -155,6 +156,11 @@ export class SeedContacts {
   assertAdmitted(seeds: readonly string[]): void {
     const problems = refusedSeeds(this.#member.admission, 'join', seeds)
     if (problems.length > 0) throw new MemberlistConfigError(problems)
+  }
+
+  /** Resolves those of the seeds that have a lookup prefix, such as `dns+`. */
+  lookUpLists(seeds: Iterable<string>): Promise<ResolvedSeed[]> {
+    return Promise.all([...seeds].filter(isList).map((seed) => this.#resolve(seed)))
   }
 
   /** Contacts every address of the seeds, and remembers them. */

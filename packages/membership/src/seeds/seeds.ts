@@ -20,6 +20,7 @@ import { type MemberProblem, nameInUse } from '../types/problems.ts'
 import { type AwaitedSeed, Cause, causeOf, isStranded, STANDS_IN } from './awaited-seeds.ts'
 import { type JoinedSeed, type JoinResult, noAnswer, type SilentAddresses } from './join-seeds.ts'
 import { type JoinOptions, type ListeningMember, SeedContacts } from './seed-contacts.ts'
+import { examineList, type ResolvedList } from './seed-lists.ts'
 import { type JoinFailure, planWithoutRounds, type SeedPlan } from './seed-plan.ts'
 import { SeedWarnings } from './seed-warnings.ts'
 
@@ -175,7 +176,17 @@ export class Seeds {
 
   /** Whether the member has seeds, none of which has led to itself, so that it belongs to their cluster. */
   get areAllOthers(): boolean {
-    return (this.#hasHadSeeds || !this.#plan.join.isEmpty) && !this.#isAmongSeeds
+    return this.hasAny && !this.#isAmongSeeds
+  }
+
+  get hasAny(): boolean {
+    return this.#hasHadSeeds || !this.#plan.join.isEmpty
+  }
+
+  /** Looks up the seeds that are lists from DNS, which are the platform's statement of who exists. */
+  async lookUpLists(): Promise<readonly ResolvedList[]> {
+    const lists = (await this.#contacts?.lookUpLists(this.#plan.join.seeds)) ?? []
+    return lists.map((list) => examineList(list, this.#member, this.status()))
   }
 
   /** Aborts when the rounds of the plan stop. */

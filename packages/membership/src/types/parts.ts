@@ -40,6 +40,7 @@ interface MeasuredPart extends Part {
 export interface RingsPart extends Part {
   /** Connects to the other parts, before the member listens. */
   connect(): void
+  problems(): readonly MemberProblem[]
 }
 
 export interface MessagingPart extends MeasuredPart {

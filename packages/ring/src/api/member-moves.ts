@@ -1,11 +1,12 @@
 /** Connects the moves of a member's rings to its memberlist and its messaging. */
 import type { ProblemLogger } from '@hearsay/runtime'
-import { runsHearsay } from '@hearsay/runtime/internal'
+import { advertises, runsHearsay } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import type { MemberDeathWatch, WatchDeathsOptions } from '../members/watch-deaths.ts'
-import type { MovesHost } from '../moves/link.ts'
+import type { MovesHost, SeedList } from '../moves/link.ts'
 import { type InstanceRequest, type MemberRequest, MOVES_REQUEST } from '../moves/protocol.ts'
 import { RingMoves } from '../moves/ring-moves.ts'
+import type { RingProblem } from '../moves/waits.ts'
 import type { RequestTime } from '../options/ask-instance.ts'
 import type { RingSystem } from '../system.ts'
 import { encodeMoveReport } from './move-reports.ts'
@@ -22,14 +23,18 @@ const FOUND_WITHIN_MS = 12_000
 const FOUND_ON_LOOPBACK_MS = 3000
 const LOOPBACK = /^(127\.|\[::1\])/
 
+/** What rings use of a member's `Seeds`. */
+export interface MemberSeeds extends Readonly<Record<'areAllOthers' | 'hasAny' | 'joined', boolean>> {
+  lookUpLists(): Promise<readonly SeedList[]>
+}
+
 export interface MemberMovesOptions {
   /** Whether all members run in this process, as in samples and tests. */
   readonly isInProcess: boolean
   readonly memberlist: WatchDeathsOptions['memberlist'] & {
     readonly address: string
     reportMoves(report: () => string): void
-    readonly seeds: { readonly areAllOthers: boolean }
-    readonly hasMerged: boolean
+    readonly seeds: MemberSeeds
   }
   readonly messaging: {
     handle(name: string, handler: (body: never) => unknown): unknown
@@ -68,6 +73,14 @@ export class MemberMoves {
     return this.#rings.getOrInsertComputed(key, () => new RingMoves(key, this.#hostOf(key)))
   }
 
+  problems(): RingProblem[] {
+    return [...this.#rings.values()].flatMap((ring) => ring.problems())
+  }
+
+  close(): void {
+    for (const ring of this.#rings.values()) ring.close()
+  }
+
   #hostOf(key: string): MovesHost {
     const { memberlist, messaging, deaths, system, logger, createReader } = this.#options
     const reader = createReader(key)
@@ -87,7 +100,15 @@ export class MemberMoves {
           .filter(({ incarnation }) => runsHearsay(incarnation))
           .sort((a, b) => a.incarnation - b.incarnation || (a.name < b.name ? -1 : 1))
           .map(({ name }) => name),
-      isUnjoined: () => memberlist.seeds.areAllOthers && !memberlist.hasMerged,
+      hasLeft: (instance) => memberlist.member(deaths.hearsayMemberOf(instance) ?? '')?.status === 'left',
+      knowsCompanions: (name) =>
+        (name === undefined
+          ? live().filter(({ incarnation }) => runsHearsay(incarnation))
+          : [memberlist.member(name)]
+        ).every((member) => advertises(member, 'movesTogether')),
+      hasSeeds: () => memberlist.seeds.hasAny,
+      lookUpLists: () => memberlist.seeds.lookUpLists(),
+      isUnjoined: () => memberlist.seeds.areAllOthers && !memberlist.seeds.joined,
       isNew: () =>
         !this.#options.isInProcess &&
         system.now() - this.#startMs < (LOOPBACK.test(memberlist.address) ? FOUND_ON_LOOPBACK_MS : FOUND_WITHIN_MS),

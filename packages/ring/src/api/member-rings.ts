@@ -25,6 +25,7 @@ import type { InstanceView } from '../lookup/instance-view.ts'
 import { DEFAULT_HEARTBEAT_TIMEOUT_MS } from '../lookup/view-options.ts'
 import { type MemberDeathWatch, type WatchDeathsOptions, watchDeaths } from '../members/watch-deaths.ts'
 import { replicaDesc } from '../mimir/ha-tracker.ts'
+import type { RingProblem } from '../moves/waits.ts'
 import type { AskInstance } from '../options/ask-instance.ts'
 import {
   type DefinedRingOptions,
@@ -40,7 +41,7 @@ import { nodeSystem, type RingSystem } from '../system.ts'
 import type { TokenStore } from '../tokens/tokens.ts'
 import type { RingHandles } from './instance-slots.ts'
 import { leaveRing } from './leave-within.ts'
-import { MemberMoves, type MemberMovesOptions } from './member-moves.ts'
+import { MemberMoves, type MemberMovesOptions, type MemberSeeds } from './member-moves.ts'
 import { MovedKeys } from './moved-keys.ts'
 import { OwnedKeys, type OwnerKey, type RequestKey } from './owned-keys.ts'
 import { Ring } from './ring.ts'
@@ -94,6 +95,7 @@ interface RingsPart {
   readonly methods: object
   readonly capabilities?: readonly Capability[]
   connect(): void
+  problems(): readonly RingProblem[]
 }
 
 /** Options of {@link MemberRings}. */
@@ -104,9 +106,7 @@ export interface MemberRingsOptions extends Pick<WatchDeathsOptions, 'store' | '
     /** @internal */
     readonly phase: string
     /** @internal */
-    readonly seeds: { readonly areAllOthers: boolean }
-    /** @internal */
-    readonly hasMerged: boolean
+    readonly seeds: MemberSeeds
     /** @internal */
     reportMoves(report: () => string): void
     /** @internal */
@@ -224,8 +224,13 @@ export class MemberRings {
       api: this,
       methods: this.methods,
       // A dskit program may join over its transport at any time, and would read old heartbeats until new ones arrive.
-      capabilities: writesMarks && !support.isDskitTransport ? ['impliesHeartbeats'] : [],
+      capabilities: !writesMarks
+        ? []
+        : support.isDskitTransport
+          ? ['movesTogether']
+          : ['movesTogether', 'impliesHeartbeats'],
       connect: () => this.#connect(createReader),
+      problems: () => this.#moves?.problems() ?? [],
     }
   }
 
@@ -324,12 +329,14 @@ export class MemberRings {
     try {
       await this.#rings.close()
     } finally {
+      this.#moves?.close()
       this.#deaths.close()
     }
   }
 
   async #stop(): Promise<void> {
     this.#deaths.stop()
+    this.#moves?.close()
     await this.#rings.close()
   }
 

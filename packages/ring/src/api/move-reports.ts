@@ -22,11 +22,27 @@ export const decodeMoveReport = (report: string): ReadonlyMap<string, MoveStatus
 
 function decodeLine(line: string): [string, MoveStatus][] {
   try {
-    const { ring, move, waiting, unavailable } = JSON.parse(line)
-    const texts = [ring, ...waiting, ...unavailable, ...(move ? [move.kind, move.instance, move.member] : [])]
-    const counts = move?.progress ? [move.progress.items, move.progress.bytes] : []
-    const isValid = [waiting, unavailable].every(Array.isArray) && texts.every((text) => typeof text === 'string')
-    return isValid && counts.every(Number.isFinite) ? [[ring, { waiting, unavailable, ...(move && { move }) }]] : []
+    // A member of release 0.3 reports neither of the last two, and one instance for a move.
+    const { ring, move: given, waiting, unavailable, behind = [], copies = { count: 0, most: 0 } } = JSON.parse(line)
+    const move = given && { instances: [given.instance], ...given }
+    const texts = [
+      ring,
+      ...waiting,
+      ...unavailable,
+      ...behind,
+      ...(move ? [move.kind, move.instance, move.member, ...move.instances] : []),
+    ]
+    const counts = [
+      copies.count,
+      copies.most,
+      ...(move?.progress ? [move.progress.items, move.progress.bytes, move.progress.share ?? 0] : []),
+    ]
+    const isValid =
+      [waiting, unavailable, behind, move?.instances ?? []].every(Array.isArray) &&
+      texts.every((text) => typeof text === 'string')
+    return isValid && counts.every(Number.isFinite)
+      ? [[ring, { waiting, unavailable, behind, copies, ...(move && { move }) }]]
+      : []
   } catch {
     return []
   }

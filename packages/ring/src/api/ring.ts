@@ -319,14 +319,13 @@ export class Ring {
         'takes handover only for a ring from defineRing() that a node, or MemberRings with messaging, keeps in its gossip store with marks',
       )
     if (handover) return moves!()
-    // An instance that is already in the ring may be rolled back.
     const ring = this.#options.store.entry?.(this.key)?.state
     if (!(ring instanceof RingDesc)) return undefined
     const isOfMoves = ([, { versions }]: readonly [string, InstanceDesc]): boolean => lineageIn(versions) !== undefined
-    if (tokens !== 0 && ring.get(this.#options.instance.id) === undefined && [...ring].some(isOfMoves))
+    if (tokens !== 0 && [...ring].some(isOfMoves))
       throw new RingError(
         'MOVE_UNSUPPORTED',
-        `the other instances of the ring ${this.key} move their data, so this one would get no calls. Pass handover to join()`,
+        `the instances of the ring ${this.key} move their data, so this one would get no calls. Pass handover to join(), or move the data to a ring with another key`,
       )
     return undefined
   }
@@ -467,7 +466,9 @@ export class Ring {
       // An instance can have keys in the layout although its entry is gone.
       if (isPlaced && this.view().instance(id) === undefined && (await moves!.forget(id, acceptLoss))) return
       const { isHeartbeatHealthy, state, versions } = this.#requireInstance(id, { followsMembership: true })
-      if (isHeartbeatHealthy && !evenIfHealthy)
+      // An error advises `acceptLoss` for any instance that does not answer.
+      const isGivenUp = isPlaced && acceptLoss && isHeartbeatHealthy && !(await moves!.answers(id))
+      if (isHeartbeatHealthy && !evenIfHealthy && !isGivenUp)
         throw new RingError(
           'INSTANCE_HEALTHY',
           `instance ${id} of ${this.key} is ${state} and has a recent heartbeat. Stop its process first`,

@@ -11,7 +11,7 @@ import {
   stateNumber,
   tokenList,
 } from '../instances/instance-desc.ts'
-import { HANDOVER_COMPONENT, hasNoData, isNew, withKept, withNew } from '../instances/marks.ts'
+import { hasNoData, isNew, withKept, withNew } from '../instances/marks.ts'
 import { isPlausible, nextSecond } from '../instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
 import { holdsData } from '../instances/stated-settings.ts'
@@ -32,8 +32,10 @@ export interface OwnEntryOptions {
   readonly heartbeatPeriodMs: number
   /** @internal Whether heartbeats may pause now. Default: never. */
   readonly allowsPause?: (() => boolean) | undefined
-  /** The item and the tokens of an instance with `handover`, which its moves change. */
-  readonly moves?: { readonly mark: bigint; readonly tokens: Uint32Array | undefined } | undefined
+  /** The items and the tokens of an instance with `handover`, which its moves change. */
+  readonly moves?:
+    | { readonly marks: readonly (readonly [bigint, bigint])[]; readonly tokens: Uint32Array | undefined }
+    | undefined
 }
 
 /** The local instance's entry in the store after an edit. */
@@ -179,7 +181,7 @@ export class OwnEntry {
   #written(ring: RingDesc, place: Place, aheadSeconds: number, wallNow: UnixMs, claims: readonly Claim[] = []) {
     const { instance, heartbeatPeriodMs, moves, allowsPause } = this.#options
     const { id, address, zone = '', versions: given = new Map() } = instance
-    const versions = moves ? new Map(given).set(HANDOVER_COMPONENT, moves.mark) : given
+    const versions = moves ? new Map([...given, ...moves.marks]) : given
     const existing = ring.get(id)
     const known = liveEntry(ring, id)
     const before = known ?? this.#last

@@ -64,8 +64,23 @@ export class KeyRanges implements Iterable<KeyRange> {
   }
 
   /** @internal */
+  within(other: KeyRanges): KeyRanges {
+    return this.without(other.#complement())
+  }
+
+  /** @internal */
   overlaps(other: KeyRanges): boolean {
-    return !this.without(other.#complement()).isEmpty
+    return !this.within(other).isEmpty
+  }
+
+  /** @internal Returns the lowest hashes of the set: this fraction of it, and at least one. */
+  first(fraction: number): KeyRanges {
+    let leftCount = Math.ceil(this.share * RING_SIZE * fraction)
+    for (const { start, end } of this) {
+      if (leftCount <= end - start + 1) return this.within(new KeyRanges([{ start: 0, end: start + leftCount - 1 }]))
+      leftCount -= end - start + 1
+    }
+    return this
   }
 
   #complement(): KeyRanges {

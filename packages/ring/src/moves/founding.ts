@@ -1,10 +1,12 @@
 /** Creates the first layout of a ring. No instances can vote on it yet, so the founder asks the oldest members. */
 import { codeOf } from '@hearsay/runtime/internal'
-import { handoverIn, lineageIn, UNPLACED } from '../instances/marks.ts'
+import { handoverIn, NO_DATA } from '../instances/marks.ts'
+import type { InstanceView } from '../lookup/instance-view.ts'
 import type { Layout, Seat } from './layout.ts'
 import type { RingLink } from './link.ts'
 import { unsupported } from './mover.ts'
 import type { Founder, MemberCalls } from './protocol.ts'
+import { named } from './waits.ts'
 
 /** Number of members whose consent a founder needs. Members that start together all know the oldest ones. */
 const WITNESS_COUNT = 8
@@ -31,36 +33,47 @@ export class Witness {
 
 /**
  * Returns the instances whose data a new ring would lack. Throws {@link RingError} MOVE_UNSUPPORTED if one of them has
- * no hooks, unless this instance is from the same time.
+ * no hooks.
  */
-export function obstaclesToFounding(link: RingLink, id: string, isUnplaced: boolean): string[] {
+export function obstaclesToFounding(link: RingLink, id: string): string[] {
   const others = link.host.view().instances.filter((other) => other.id !== id && other.tokens.length > 0)
-  const without = others.filter(({ versions }) => handoverIn(versions) === undefined)
-  if (without.length > 0 && !isUnplaced) throw unsupported(link.key, without[0]!.id)
-  const holders = others.filter(
-    (other) =>
-      (lineageIn(other.versions) !== undefined && !link.hasEnded(other)) ||
-      (!isUnplaced && handoverIn(other.versions) === UNPLACED),
-  )
-  return [...without, ...holders].map((other) => other.id)
+  const without = others.find(({ versions }) => handoverIn(versions) === undefined)
+  if (without) throw unsupported(link.key, without.id)
+  const hasData = (other: InstanceView): boolean =>
+    handoverIn(other.versions) !== NO_DATA && !link.endings.hasEnded(other)
+  return others.filter(hasData).map((other) => other.id)
 }
 
-/** Resolves with a new layout if no other instance has one, or is founding one. Passes the others' to the link. */
+/** Returns why the seeds do not show that this member knows every instance, if they do not. */
+export function doubtOfSeeds({ host, endings: { lists } }: RingLink): string | undefined {
+  const remedy = 'If no other instance has data, pass mayFound: true to join()'
+  const unjoined = lists?.flatMap((list) => list.unjoined) ?? []
+  if (lists === undefined) return 'DNS has not answered for its seeds. Check the DNS server'
+  if (lists.length > 0 && lists.every(({ addresses }) => addresses.length === 0))
+    return `its seed ${lists[0]!.seed} lists no address. In Kubernetes, set publishNotReadyAddresses: true in the Service. ${remedy}`
+  if (unjoined.length > 0)
+    // mutant: list-has-joined
+    return `its seeds list addresses that have not joined its cluster (${named(unjoined)}). Check the network, the label and the encryption keys. ${remedy}`
+  return host.isUnjoined()
+    ? 'its member has not reached a seed. Check the seeds, the label and the encryption keys'
+    : undefined
+}
+
+/** Calls `adopt` with a new layout if no other instance has one, or is founding one. Passes the others' to the link. */
 export async function found(
   link: RingLink,
-  seats: readonly Omit<Seat, 'since' | 'isLacking'>[],
+  seat: Omit<Seat, 'since' | 'isLacking'>,
   settings: Pick<Layout, 'replicationFactor' | 'zoneAwareness'>,
-  hasData: boolean,
   adopt: (layout: Layout) => void,
 ): Promise<void> {
   const { host } = link
-  const founder = { member: host.name, id: seats[0]!.id }
+  const founder = { member: host.name, id: seat.id }
   // In one order, so that two founders cannot each get a part of the consent.
   const witnesses = [...new Set([host.name, ...host.members().slice(0, WITNESS_COUNT)])].sort()
   const asked: string[] = []
   let hasConsent = true
-  // Seeds that restart together know only each other, and would answer reads from an empty ring.
-  let mayBeFound = !hasData
+  // Seeds that restart together know only each other, and would answer reads from an empty ring. A list has them all.
+  let mayBeFound = !link.endings.lists?.some(({ own, unjoined }) => own !== undefined && unjoined.length === 0)
   for (const member of witnesses) {
     asked.push(member)
     const answer = await link.callMember(member, 'found', { ...founder, isRelease: false }).catch(codeOf)
@@ -76,11 +89,11 @@ export async function found(
   hasConsent &&= !mayBeFound
   if (hasConsent) {
     const lineage = Math.floor(host.system.wallNow()) * LINEAGES_PER_MS + (link.randomId() % LINEAGES_PER_MS)
-    const filled = seats.map((seat) => ({ ...seat, since: 0, isLacking: false }))
-    adopt({ lineage, epoch: 0, stamp: 0, ...settings, seats: filled, move: null })
+    const seats = [{ ...seat, since: 0, isLacking: false }]
+    adopt({ lineage, epoch: 0, stamp: 0, ...settings, seats, move: null })
   }
   // The witnesses learn the layout before they accept another founder.
-  const layout = hasConsent ? link.layout! : null
+  const layout = (hasConsent && link.layout) || null
   await Promise.allSettled(
     asked.map((member) => link.callMember(member, 'found', { ...founder, isRelease: true, layout })),
   )

@@ -1,32 +1,41 @@
 /** The life of an instance with `handover`: how it gets its data, keeps its place, and hands the data over. */
-import { ThrottledLogger } from '@hearsay/runtime'
-import { codeOf, messageOf, pause, shown, whenAborted } from '@hearsay/runtime/internal'
+import { codeOf, pause, shown, TimeLimit, whenAborted } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { InstanceState } from '../instances/instance-desc.ts'
-import { handoverIn, isKept, lineageIn, NO_DATA, UNPLACED } from '../instances/marks.ts'
+import { HANDOVER_COMPONENT, handoverIn, LISTED_COMPONENT, lineageIn, NO_DATA } from '../instances/marks.ts'
 import type { InstanceView } from '../lookup/instance-view.ts'
-import { found, obstaclesToFounding } from './founding.ts'
+import { Absences } from './absences.ts'
+import { doubtOfSeeds, found, obstaclesToFounding } from './founding.ts'
 import type { Holder } from './holder.ts'
-import { type Layout, type Seat, seatOf } from './layout.ts'
+import { type Layout, moversOf, type Seat, seatOf } from './layout.ts'
 import type { RingLink } from './link.ts'
-import { checkMove, runMove } from './mover.ts'
+import { checkMove, runMove, stoppedInstances } from './mover.ts'
+import { Removals } from './removals.ts'
+import { STALLED_HOOK_MS } from './timed-hooks.ts'
+import { PEERS_PER_ROUND, VolumeCheck } from './volume-check.ts'
 
 /** How long a join may go without progress. Other instances may still be starting. */
 export const JOIN_STALL_MS = 60_000
 /** How long a leave may go without progress. An orchestrator usually kills the process after 30 s. */
 export const LEAVE_STALL_MS = 15_000
-/** How long the removal of a dead instance may go without progress. */
-export const FORGET_STALL_MS = 10_000
 /** Interval at which an instance compares layouts with a few others, and raises its generation if it has served. */
 const ROUND_MS = 15_000
-const PEERS_PER_ROUND = 3
-/** How long an instance that has joined waits for the verdict on those that were silent, which it may be replacing. */
-const REPLACES_FOR_MS = 60_000
+/** Interval of the routine while another instance is stopped, which its seeds' list may drop. */
+const STOPPED_MS = 3000
+/** How long an instance waits to found a ring before it reports that. DNS takes up to 30 s to list a new pod. */
+const FOUNDING_REPORT_MS = 45_000
+/** How long an instance that may not found a ring waits for another to do so, before it asks for `mayFound`. */
+const UNSTATED_WAIT_MS = 2000
+/** How long a ring may have fewer copies than before until that is reported. A deploy or a full stop takes less. */
+const FEW_COPIES_MS = 60_000
 /** Interval of the routine while something is unfinished, and its minimum. */
 const BUSY_MS = 500
 const MIN_PAUSE_MS = 50
-/** How long an instance that starts waits for further peers after the first has responded. */
-const CHECK_WAIT_MS = 500
+
+const NAME_FOUNDER =
+  "name the one instance that may start an empty ring, as in join({ keepOnLeave: true, handover, mayFound: name === 'store-0' })"
+const PENDING_ENDINGS =
+  'instances that its seeds no longer list may still be serving. It gives them up after ten minutes, or at once with ring.forget(id, { acceptLoss: true })'
 
 /** The instance's entry, which shows others what it is doing. */
 export interface EntryPort {
@@ -36,8 +45,10 @@ export interface EntryPort {
 
 export interface InstanceSettings extends Pick<Layout, 'replicationFactor' | 'zoneAwareness'> {
   readonly zone: string
-  /** Whether the next process can have this instance's id and record. */
-  readonly canReturn: boolean
+  /** See `JoinOptions.mayFound`. */
+  readonly mayFound: boolean | undefined
+  /** Resolves when no call of `drop` from an earlier join of this instance is running. */
+  readonly earlierDrop: Promise<unknown> | undefined
   /** How long a dead instance that is not kept stays, unless another joins or leaves. */
   readonly forgetAfterMs: number
 }
@@ -47,19 +58,15 @@ export class MovingInstance {
   readonly holder: Holder
   readonly #link: RingLink
   readonly #settings: InstanceSettings
-  readonly #warnings: ThrottledLogger
+  readonly #volume: VolumeCheck
+  readonly #removals: Removals
+  readonly #absences: Absences
   #entry!: EntryPort
   #stopRoutine = new AbortController()
   #routine: Promise<unknown> = Promise.resolve()
-  /** Since when each other instance has been stopped. */
-  #stoppedSince = new Map<string, number>()
-  #silentAtJoin: { readonly ids: readonly string[]; readonly untilMs: number } | undefined
-  /**
-   * Set if the data is from the volume. A generation between these two was reported by an earlier process after the
-   * volume was written. `unasked` has the instances that have not said which they know.
-   */
-  #volume: { readonly savedGeneration: number; ownGeneration: number; readonly unasked: Set<string> } | undefined
   #shown: string | undefined
+  /** The drop whose failure will be reported, although the routine does not wait for it. */
+  #watchedDrop: Promise<void> | undefined
   /** Set when the last instance of a ring leaves, and its data ends with its process. */
   #hasEnded = false
 
@@ -67,22 +74,26 @@ export class MovingInstance {
     this.holder = holder
     this.#link = link
     this.#settings = settings
-    this.#warnings = new ThrottledLogger(link.host.system, link.host.logger)
+    this.#volume = new VolumeCheck(link, holder)
+    this.#removals = new Removals(link, settings.forgetAfterMs)
+    this.#absences = new Absences(link, holder)
   }
 
-  /** The item of the entry that says which data the instance has. */
-  get mark(): bigint {
+  /** The items of the entry that say which data the instance has, and which list has had its address. */
+  get marks(): (readonly [bigint, bigint])[] {
     const { hasData, record } = this.holder
-    return hasData && !this.#hasEnded ? BigInt(record.layout!.lineage) : record.isUnplaced ? UNPLACED : NO_DATA
+    const { ownMark } = this.#link.endings
+    const data = [HANDOVER_COMPONENT, hasData && !this.#hasEnded ? BigInt(record.layout!.lineage) : NO_DATA] as const
+    return ownMark === undefined || record.isKept ? [data] : [data, [LISTED_COMPONENT, ownMark]]
   }
 
   get hasKeys(): boolean {
-    return this.holder.hasData || this.holder.record.isUnplaced
+    return this.holder.hasData
   }
 
   /** Whether the ring counts on this instance, so that its entry has to stay. */
   get isSeated(): boolean {
-    return this.holder.seat !== undefined || this.holder.record.isUnplaced
+    return this.holder.seat !== undefined || (this.holder.record.mustSpread && this.holder.record.isKept)
   }
 
   /** The tokens of the instance's seat, which its entry repeats. */
@@ -96,11 +107,12 @@ export class MovingInstance {
     this.#entry = entry
     const { signal } = this.#stopRoutine
     const joining = (async () => {
+      await this.#awaitEarlierDrop()
       // A volume can turn out to be old, or the instance to have been removed in its absence.
-      do await this.#acquire(signal).then(() => this.#check(signal))
+      do await this.#acquire(signal).then(() => this.#volume.check(signal))
       while (!this.hasKeys)
       await this.#greetRivals()
-      if (this.#replaced.length > 0) await this.#removeDead(this.#settings.forgetAfterMs, signal)
+      if (this.#removals.isReplacing) await this.#removals.removeExpired(signal)
     })()
     this.#routine = joining.then(
       () => this.#runRoutine(signal),
@@ -119,34 +131,47 @@ export class MovingInstance {
     const isNeeded = (layout: Layout): boolean => seatOf(layout, holder.id) !== undefined && !isLast(layout)
     holder.isLeaving = true
     try {
-      if (holder.record.isUnplaced) obstaclesToFounding(link, holder.id, false)
       await this.#spread(signal)
-      if (holder.hasData) await this.#removeDead(0, signal)
+      if (holder.hasData) await this.#removals.removeStopped(signal)
       // A kept entry that is LEAVING means that its instance has stopped, and callers would skip it.
       const onTurn = (): void => void (holder.record.isKept || this.#show(InstanceState.LEAVING))
       await this.#awaitJoiners(signal)
-      await runMove(link, { kind: 'leave', id: holder.id, isNeeded, onTurn, stallMs: LEAVE_STALL_MS, signal })
+      await runMove(link, {
+        kind: 'leave',
+        id: holder.id,
+        isOwn: true,
+        isNeeded,
+        onTurn,
+        stallMs: LEAVE_STALL_MS,
+        signal,
+      })
     } catch (error) {
       holder.isLeaving = false
       this.#routine = this.#runRoutine(this.#stopRoutine.signal)
       throw error
     }
-    this.#hasEnded = link.layout?.seats.length === 1 && holder.hasData && !this.#settings.canReturn
+    this.#hasEnded = link.layout?.seats.length === 1 && holder.hasData && !holder.record.isKept
   }
 
-  /** Deletes the keys that the instance has lost. Rejects with {@link RingError} HOOK_FAILED. */
-  dropSurplus(): Promise<void> {
-    return this.holder.dropSurplus()
+  /**
+   * Deletes the keys that the instance has lost, and goes on without a hook that takes long, since others have them.
+   * Rejects with {@link RingError} HOOK_FAILED.
+   */
+  async dropSurplus(): Promise<void> {
+    if (await new TimeLimit(this.#link.host.system, STALLED_HOOK_MS).allows(this.holder.dropSurplus())) return // mutant: leave-outlasts-drop
+    this.#noteSlowDrop(0)
   }
 
   /** Ends the routine, and tells the others the volume's last generation. */
   async stop(): Promise<void> {
     await this.#interrupt()
-    if (this.holder.hasData) await this.#compare(true).catch(() => {})
+    if (this.holder.hasData) await this.#volume.compare(true).catch(() => {})
   }
 
   close(): Promise<void> {
     this.#stopRoutine.abort()
+    for (const what of ['join', 'drop', 'copies']) this.#link.waits.end(`${what} ${this.holder.id}`)
+    this.#removals.close()
     return this.holder.close()
   }
 
@@ -159,23 +184,59 @@ export class MovingInstance {
   /** Founds the ring, joins it or refills, unless the instance has its data. */
   async #acquire(signal: AbortSignal): Promise<void> {
     const [link, { holder }] = [this.#link, this]
-    const untilMs = link.host.system.now() + JOIN_STALL_MS
-    while (!this.hasKeys) {
-      signal.throwIfAborted()
-      this.#volume = undefined
-      await this.#show(InstanceState.PENDING)
-      await link.refresh()
-      if (link.layout && (await this.#isAbandoned(link.layout))) link.set(undefined)
-      // The tombstone of an earlier process hides the entry and its tokens until the next heartbeat.
-      const hasTokens = this.#ownSeat().tokens.length > 0
-      const obstacles = link.layout || !hasTokens ? [] : await this.#found()
-      if (link.layout && !this.hasKeys) await this.#fill(link.layout, signal)
-      if (this.hasKeys) break
-      if (link.host.system.now() > untilMs) throw this.#blocked(obstacles)
-      await link.pause(MIN_PAUSE_MS + BUSY_MS * link.host.system.random(), signal)
+    const { system } = link.host
+    const [startMs, subject] = [system.now(), `join ${holder.id}`]
+    try {
+      for (let untilMs = startMs + JOIN_STALL_MS; !this.hasKeys;) {
+        signal.throwIfAborted()
+        this.#volume.reset()
+        await this.#show(InstanceState.PENDING)
+        await link.refresh()
+        if (link.layout && (await this.#isAbandoned(link.layout))) link.set(undefined)
+        // The tombstone of an earlier process hides the entry and its tokens until the next heartbeat.
+        const hasTokens = this.#ownSeat().tokens.length > 0
+        const obstacle = link.layout || !hasTokens ? undefined : await this.#found(startMs)
+        if (link.layout && !this.hasKeys)
+          await this.#fill(link.layout, signal).catch((error: unknown) => this.#waitForEndings(error))
+        if (this.hasKeys) break
+        const reason =
+          obstacle ??
+          (link.endings.isPending ? PENDING_ENDINGS : 'it has not learned of a running instance. Check the network')
+        const message = `${shown(holder.id)} has not joined the ring ${link.key}, because ${reason}`
+        if (link.endings.isPending) untilMs = system.now() + JOIN_STALL_MS
+        if (system.now() > untilMs) throw new RingError('MOVE_BLOCKED', message)
+        if (obstacle || link.endings.isPending) link.waits.note(subject, message, FOUNDING_REPORT_MS)
+        await link.pause(MIN_PAUSE_MS + BUSY_MS * system.random(), signal)
+      }
+    } finally {
+      link.waits.end(subject)
     }
-    if (holder.isChecked) await this.#compare(true)
+    if (holder.isChecked) await this.#volume.compare(true)
     await this.#show(InstanceState.ACTIVE)
+  }
+
+  /** A join outlasts instances that are about to end. */
+  #waitForEndings(error: unknown): void {
+    if (codeOf(error) !== 'MOVE_BLOCKED' || !this.#link.endings.isPending) throw error
+  }
+
+  /** That call could delete what the instance is about to copy. */
+  async #awaitEarlierDrop(): Promise<void> {
+    const { earlierDrop } = this.#settings
+    if (
+      earlierDrop === undefined ||
+      (await new TimeLimit(this.#link.host.system, JOIN_STALL_MS, this.#stopRoutine.signal).allows(earlierDrop))
+    )
+      return
+    throw new RingError('MOVE_FAILED', `${this.#slowDrop}. Fix the hook, or restart the process`)
+  }
+
+  get #slowDrop(): string {
+    return `the hook handover.drop of ${shown(this.holder.id)} in the ring ${this.#link.key} has not returned`
+  }
+
+  #noteSlowDrop(afterMs?: number): void {
+    this.#link.waits.note(`drop ${this.holder.id}`, this.#slowDrop, afterMs)
   }
 
   async #fill({ lineage, replicationFactor, zoneAwareness }: Layout, signal: AbortSignal): Promise<void> {
@@ -186,14 +247,20 @@ export class MovingInstance {
         `the ring ${link.key} has replicationFactor ${replicationFactor} and zoneAwareness ${zoneAwareness}. Share one defineRing() between all programs, and change its settings through a second ring`,
       )
     const kind = this.#kindAfterAbort()
+    if (kind === 'refill' && holder.seat!.zone !== settings.zone && link.layout!.seats.length > 1) {
+      // Its keys would have two copies in one zone.
+      const isNeeded = (): boolean => holder.seat !== undefined && !holder.hasData
+      return void (await runMove(link, { kind: 'leave', id: holder.id, isNeeded, stallMs: JOIN_STALL_MS, signal })) // mutant: new-zone
+    }
     const seat = { ...(kind === 'refill' ? holder.seat! : this.#ownSeat()), member: link.host.name }
     if (seat.tokens.length === 0) return
-    if (kind === 'join') await this.#removeDead(0, signal)
+    if (kind === 'join') await this.#removals.removeStopped(signal)
     const checkAtMs = link.host.system.now() + BUSY_MS
     await runMove(link, {
       kind,
       id: holder.id,
       seat,
+      isOwn: kind === 'join',
       isNeeded: (layout) =>
         layout.lineage === lineage &&
         !holder.hasData &&
@@ -204,54 +271,69 @@ export class MovingInstance {
       stallMs: JOIN_STALL_MS,
       signal,
     })
-    if (kind !== 'join' || !holder.hasData) return
-    const { seats } = link.layout!
-    const answers = await Promise.all(seats.map(({ id }) => link.greet(id)))
-    const ids = seats.flatMap(({ id }, at) => (answers[at] ? [] : [id]))
-    this.#silentAtJoin = { ids, untilMs: link.host.system.now() + REPLACES_FOR_MS }
+    if (kind === 'join' && holder.hasData) await this.#removals.noteSilent()
   }
 
   /** A join of this instance's previous process may still be in the layout. */
   #kindAfterAbort(): 'join' | 'refill' {
     const move = this.#link.layout?.move
-    return this.holder.seat && !(move?.kind === 'join' && move.id === this.holder.id) ? 'refill' : 'join'
+    return this.holder.seat && !(move?.kind === 'join' && moversOf(move).includes(this.holder.id)) ? 'refill' : 'join'
   }
 
   /** Whether no instance of the layout has data any more: all have restarted empty, or the last one has left. */
   async #isAbandoned(layout: Layout): Promise<boolean> {
     const link = this.#link
+    if (layout.seats.some(({ id }) => link.routeTo(id) === undefined)) await link.endings.refresh()
     if (link.holdersOf(layout.lineage).length > 0) return false
     const isEmpty = async ({ id }: Seat): Promise<boolean> => {
       const answer = await link.greet(id)
       const entry = link.host.view().instance(id)
       if (answer) return answer.state === 'empty'
-      return entry ? handoverIn(entry.versions) === NO_DATA || link.hasEnded(entry) : link.routeTo(id) === undefined
+      return entry
+        ? handoverIn(entry.versions) === NO_DATA || link.endings.hasEnded(entry)
+        : link.routeTo(id) === undefined
     }
     return (await Promise.all(layout.seats.map(isEmpty))).every(Boolean) && link.layout === layout
   }
 
-  /** Resolves with the instances that keep this one from founding the ring. */
-  async #found(): Promise<string[]> {
+  /** Founds the ring, or resolves with what keeps this instance from doing so. */
+  async #found(startMs: number): Promise<string | undefined> {
     const [link, { holder }] = [this.#link, this]
-    const { isUnplaced } = holder.record
-    const obstacles = obstaclesToFounding(link, holder.id, isUnplaced)
-    if (obstacles.length > 0 || link.host.isUnjoined()) return obstacles // mutant: no-second-founding
-    const earlier = link.host
+    const { host, endings } = link
+    const { replicationFactor, zoneAwareness, mayFound } = this.#settings
+    await endings.refresh()
+    const obstacles = obstaclesToFounding(link, holder.id)
+    const stopped = obstacles.filter((id) => link.routeTo(id) === undefined)
+    if (endings.isPending) return PENDING_ENDINGS
+    if (obstacles.length > 0) return stopped.length > 0 ? stoppedInstances(stopped) : undefined
+    if (mayFound === false)
+      return 'no instance has founded the ring, and this one has mayFound: false. Start the one that may, or one that has data' // mutant: disk-needs-leave
+    // A volume that is attached late is in no list.
+    const mustAsk = mayFound === undefined && holder.record.isKept && host.hasSeeds()
+    if (mustAsk && host.isUnjoined()) return `its member has not reached a seed. Check the seeds. For a first start, ${NAME_FOUNDER}`
+    const doubt = mayFound || mustAsk ? undefined : doubtOfSeeds(link)
+    if (doubt !== undefined) return doubt // mutant: no-second-founding
+    const ended = host
       .view()
-      .instances.filter(({ id, versions }) => id !== holder.id && handoverIn(versions) === UNPLACED)
-      .map((entry) => ({
-        id: entry.id,
-        zone: entry.zone,
-        tokens: [...entry.tokens],
-        member: link.host.memberOf(entry) ?? '',
-      }))
-    const { replicationFactor, zoneAwareness } = this.#settings
-    await found(link, [this.#ownSeat(), ...earlier], { replicationFactor, zoneAwareness }, isUnplaced, (layout) => {
+      .instances.filter(({ id, versions }) => id !== holder.id && lineageIn(versions) !== undefined)
+    let isAsking = false
+    await found(link, this.#ownSeat(), { replicationFactor, zoneAwareness }, (layout) => {
+      isAsking = mustAsk
+      if (mustAsk) return
       holder.record.filled = { lineage: layout.lineage, since: 0 }
       holder.isChecked = true
       link.set(layout)
+      if (ended.length > 0)
+        endings.reportLoss(
+          ended.map(({ id }) => id),
+          1,
+        )
     })
-    return []
+    if (!isAsking || host.system.now() - startMs < UNSTATED_WAIT_MS) return undefined
+    throw new RingError(
+      'OPTION_INVALID',
+      `mayFound: ${shown(holder.id)} has found no ring ${link.key}, and cannot tell a first start from volumes that are late: ${NAME_FOUNDER}`,
+    )
   }
 
   #ownSeat(): Omit<Seat, 'since' | 'isLacking'> {
@@ -260,75 +342,7 @@ export class MovingInstance {
     return { id, zone: this.#settings.zone, tokens, member: this.#link.host.name }
   }
 
-  /**
-   * Asks the other instances whether this one has run since its volume was written. It serves only after an answer, and
-   * asks those that are stopped when they return.
-   */
-  async #check(signal: AbortSignal): Promise<void> {
-    const [link, { holder }] = [this.#link, this]
-    if (!holder.hasData) return
-    const { isChecked, record } = holder
-    const others = link.layout!.seats.flatMap(({ id }) => (id === holder.id ? [] : [id]))
-    if (!isChecked)
-      this.#volume ??= {
-        savedGeneration: record.generation,
-        ownGeneration: Number.POSITIVE_INFINITY,
-        unasked: new Set(others),
-      }
-    const asked = isChecked ? others.filter((id) => this.#volume?.unasked.has(id) && link.routeTo(id)) : others
-    if (isChecked && asked.length === 0) return
-    let answerCount = 0
-    const ended = new AbortController()
-    const ask = async (id: string): Promise<void> => {
-      if (!this.#learn(id, await link.hello(id, { from: holder.id }))) return
-      if (++answerCount === 1) void pause(link.host.system, CHECK_WAIT_MS, ended.signal).then(() => ended.abort())
-    }
-    const stopListening = whenAborted(signal, () => ended.abort())
-    await Promise.race([
-      Promise.all(asked.map(ask)),
-      new Promise((resolve) => whenAborted(ended.signal, () => resolve(null))),
-    ])
-    stopListening()
-    ended.abort()
-    if (isChecked) return
-    // Alone, it is no quorum anyway.
-    holder.isChecked = answerCount > 0 || others.length === 0 || link.placement?.quorum === 1
-    if (holder.isChecked && holder.hasData) await this.#compare(true).catch(() => {})
-  }
-
-  /** Notes the generation that another instance knows of this one. Returns whether it has answered. */
-  #learn(id: string, answer: { readonly generation: number } | undefined): boolean {
-    if (answer === undefined) return false
-    const [{ record }, volume, { generation }] = [this.holder, this.#volume, answer]
-    const isOld = volume !== undefined && generation > volume.savedGeneration && generation < volume.ownGeneration
-    if (isOld) record.filled = null // mutant: old-volume
-    record.generation = Math.max(record.generation, generation)
-    volume?.unasked.delete(id)
-    return true
-  }
-
-  /** Compares layouts with other instances, and tells them the volume's generation. */
-  async #compare(withAll: boolean): Promise<void> {
-    const [link, { holder }] = [this.#link, this]
-    const { record } = holder
-    const others = (link.layout?.seats ?? []).flatMap(({ id }) => (id === holder.id ? [] : [id]))
-    // The clock keeps it above the generations of a lost volume, which a stopped instance may remember.
-    const raised = Math.max(record.generation + 1, Math.floor(link.host.system.wallNow()))
-    if (holder.isChecked && (withAll || holder.hasServed)) record.generation = raised
-    if (holder.isChecked && this.#volume) this.#volume.ownGeneration = Math.min(this.#volume.ownGeneration, raised)
-    holder.hasServed = false
-    const { generation } = record
-    await holder.save()
-    const asked = link.sample(others, withAll ? others.length : PEERS_PER_ROUND)
-    const ended = new AbortController()
-    const isDone = Promise.all(
-      asked.map(async (id) => this.#learn(id, await link.hello(id, { from: holder.id, generation }))),
-    )
-    await Promise.race([isDone, pause(link.host.system, CHECK_WAIT_MS, ended.signal)]).finally(() => ended.abort())
-    await holder.save()
-  }
-
-  /** Repairs what a crash, a partition or a failed hook has left unfinished. */
+  /** Finishes what a crash, a partition or a failed hook has left unfinished. */
   async #runRoutine(signal: AbortSignal): Promise<void> {
     const [link, { holder }] = [this.#link, this]
     const { host } = link
@@ -339,37 +353,54 @@ export class MovingInstance {
       wake = new AbortController()
       const isRound = host.system.now() >= roundAtMs
       if (isRound) roundAtMs = host.system.now() + ROUND_MS
-      const hasFailed = await this.#repair(isRound, signal).then(
-        () => false,
-        (error: unknown) => !signal.aborted && this.#report(error),
-      )
+      let hasFailed = false
+      await this.#tend(isRound, signal).catch((error: unknown) => {
+        hasFailed = !signal.aborted
+        if (hasFailed) link.reportFailure(holder.id, error)
+      })
       const isBusy = hasFailed || link.layout?.move || !holder.isChecked || !holder.hasData
       await pause(host.system, hasFailed ? BUSY_MS : MIN_PAUSE_MS, signal, false)
-      await link.pause(isBusy ? BUSY_MS : roundAtMs - host.system.now(), wake.signal, false)
+      const isWatching = this.#removals.hasStopped || this.#absences.hasAny || link.endings.awaitsListing
+      const idleMs = Math.min(roundAtMs - host.system.now(), isWatching ? STOPPED_MS : ROUND_MS)
+      await link.pause(isBusy ? BUSY_MS : idleMs, wake.signal, false)
     }
     for (const stop of stops) stop()
   }
 
-  async #repair(isRound: boolean, signal: AbortSignal): Promise<void> {
+  async #tend(isRound: boolean, signal: AbortSignal): Promise<void> {
     const [link, { holder }] = [this.#link, this]
-    const { record } = holder
+    this.#absences.observe()
     await this.#greetRivals()
-    if (record.isUnplaced) await this.#found()
-    await this.#check(signal)
+    await this.#volume.check(signal)
     if (!this.hasKeys) await this.#acquire(signal)
+    if (!holder.record.isKept && (link.endings.awaitsListing || (isRound && link.endings.mayBeListed)))
+      await link.endings.refresh()
     await this.#show(InstanceState.ACTIVE)
     if (link.layout?.move) await checkMove(link, link.layout)
     if (link.layout?.move) await link.refresh()
     await this.#spread(signal)
-    await holder.dropSurplus()
-    if (isRound) await this.#compare(false)
-    if (isRound || this.#replaced.length > 0) await this.#removeDead(this.#settings.forgetAfterMs, signal)
+    if (isRound) await this.#volume.compare(false)
+    await this.#removals.tend(isRound, signal)
+    this.#noteCopies()
+    const dropping = holder.dropSurplus()
+    if (await new TimeLimit(link.host.system, BUSY_MS, signal).allows(dropping))
+      return link.waits.end(`drop ${holder.id}`)
+    if (dropping !== this.#watchedDrop) void dropping.catch((error: unknown) => link.reportFailure(holder.id, error))
+    this.#watchedDrop = dropping
+    this.#noteSlowDrop()
   }
 
-  /** The instances that are removed as soon as they are dead. */
-  get #replaced(): readonly string[] {
-    const silent = this.#silentAtJoin
-    return silent && this.#link.host.system.now() < silent.untilMs ? silent.ids : []
+  #noteCopies(): void {
+    const link = this.#link
+    const [subject, count, most] = [
+      `copies ${this.holder.id}`,
+      link.placement?.copyCount ?? 0,
+      link.layout?.mostCopies ?? 0,
+    ]
+    if (count >= most) return link.waits.end(subject)
+    const lacking = link.layout!.zoneAwareness ? 'zones' : 'instances'
+    const message = `the ring ${link.key} keeps ${count} of the ${most} copies that it has had of each key. Add ${lacking}`
+    link.waits.note(subject, message, FEW_COPIES_MS, 'HEARSAY_RING_FEW_COPIES')
   }
 
   /** Settles which lineage is the ring, if the entries show another. */
@@ -391,38 +422,12 @@ export class MovingInstance {
     await holder.save()
   }
 
-  /**
-   * Removes the instances that are not kept and have been stopped for a while, since they would return empty. A removal
-   * that lacks instances is left for later, or for `forget`.
-   */
-  async #removeDead(afterMs: number, signal: AbortSignal | undefined): Promise<void> {
-    const link = this.#link
-    const now = link.host.system.now()
-    const isSeated = (id: string): boolean => link.layout !== undefined && seatOf(link.layout, id) !== undefined
-    const isLeftOver = ({ id, versions }: InstanceView): boolean =>
-      isSeated(id)
-        ? !isKept(versions, false) && handoverIn(versions) !== undefined
-        : handoverIn(versions) === NO_DATA || (link.layout !== undefined && lineageIn(versions) === link.layout.lineage)
-    const isStopped = (entry: InstanceView): boolean =>
-      (link.host.isDead(entry) || !entry.isHeartbeatHealthy || entry.state === 'LEAVING') && !link.routeTo(entry.id)
-    const stopped = link.host.view().instances.filter((entry) => isLeftOver(entry) && isStopped(entry))
-    this.#stoppedSince = new Map(stopped.map(({ id }) => [id, this.#stoppedSince.get(id) ?? now]))
-    for (const [id, sinceMs] of this.#stoppedSince) {
-      const isNeeded = (): boolean => isSeated(id) && link.routeTo(id) === undefined
-      if (isSeated(id) && now - sinceMs < afterMs && !this.#replaced.includes(id)) continue
-      await runMove(link, { kind: 'leave', id, isNeeded, stallMs: FORGET_STALL_MS, blockedMs: 0, signal }).catch(
-        () => {},
-      )
-      if (!isSeated(id) && link.routeTo(id) === undefined) await link.host.removeEntry(id)
-    }
-  }
-
   /** Whether another instance of the layout may have data. One that seems dead may be behind a partition. */
   #hasSuccessor({ seats }: Layout): boolean {
     const link = this.#link
     const hasEnded = (id: string): boolean => {
       const entry = link.host.view().instance(id)
-      return entry !== undefined && link.hasEnded(entry) && link.routeTo(id) === undefined
+      return entry !== undefined && link.endings.hasEnded(entry) && link.routeTo(id) === undefined
     }
     return seats.some(({ id }) => id !== this.holder.id && !hasEnded(id))
   }
@@ -441,26 +446,7 @@ export class MovingInstance {
 
   #show(state: number): Promise<void> {
     const before = this.#shown
-    this.#shown = `${state} ${this.mark} ${this.holder.seat?.since}`
+    this.#shown = `${state} ${this.marks} ${this.holder.seat?.since}`
     return before === this.#shown ? Promise.resolve() : this.#entry.show(state).catch(() => {})
-  }
-
-  #report(error: unknown): true {
-    const fields = { ring: this.#link.key, instance: this.holder.id, error: messageOf(error) }
-    this.#warnings.warn(codeOf(error) ?? '', 'this instance could not move its data, and tries again', {
-      ...fields,
-      code: 'HEARSAY_RING_MOVE_FAILED',
-    })
-    return true
-  }
-
-  #blocked(obstacles: readonly string[]): RingError {
-    const reason = this.#link.host.isUnjoined()
-      ? 'its member has not reached a seed. Check the seeds, the label and the encryption keys'
-      : `the instances that have its data are stopped or unreachable (${obstacles.join(', ')}). Start them, or give up their data with ring.forget(id, { acceptLoss: true })`
-    return new RingError(
-      'MOVE_BLOCKED',
-      `${shown(this.holder.id)} has not joined the ring ${this.#link.key}, because ${reason}`,
-    )
   }
 }

@@ -28,7 +28,7 @@ export interface Seat {
 /**
  * - `join`, `leave`: the instance gains or loses its keys.
  * - `refill`: it keeps its keys, and copies them from their other replicas.
- * - `spread`: it has data from before it had a seat, which the replicas copy.
+ * - `spread`: it has data from a ring that was founded separately, which the replicas copy.
  */
 export type MoveKind = 'join' | 'leave' | 'refill' | 'spread'
 
@@ -40,7 +40,18 @@ export interface Move {
   readonly run: number
   /** Whether the move goes on although too few replicas of a key are left. */
   readonly acceptsLoss: boolean
+  /** The further instances that join or leave, each with the run in which it waits for that. */
+  readonly companions?: readonly { readonly id: string; readonly run: number }[]
 }
+
+/**
+ * Added to the stamp of the step that begins a move with companions. Release 0.3 would take it for a move of one
+ * instance, but refuses a layout whose stamp is no integer.
+ */
+export const WITH_COMPANIONS = 0.5
+
+/** Returns the instances that a move is about. */
+export const moversOf = ({ id, companions = [] }: Move): string[] => [id, ...companions.map((each) => each.id)]
 
 export interface Version {
   /** Identifies the founding of the ring. An earlier founding has a smaller number. */
@@ -58,18 +69,21 @@ export interface Layout extends Version {
   readonly move: Move | null
   /** What the latest steps have replaced, newest first. A caller needs it for the layouts that it has skipped. */
   readonly past?: readonly Replaced[]
+  /** The most copies that the ring has had of each key, as of the latest move. */
+  readonly mostCopies?: number
 }
 
-/** The move before a step, and the seat that the step has removed. */
+/** The move before a step, and the seats that the step has removed. */
 interface Replaced {
   readonly move: Move | null
   readonly seat: Seat | null
+  readonly companions?: readonly Seat[]
 }
 
 export type Step = { readonly stamp: number } & (
-  | { readonly kind: 'begin'; readonly move: Move; readonly seat: Seat | null }
+  | { readonly kind: 'begin'; readonly move: Move; readonly seat: Seat | null; readonly companions?: readonly Seat[] }
   /** `absent` names the instances that should have copied keys, and could not be reached. */
-  | { readonly kind: 'commit'; readonly absent: readonly string[] }
+  | { readonly kind: 'commit'; readonly absent: readonly string[]; readonly mostCopies?: number }
   | { readonly kind: 'abort' }
 )
 
@@ -89,22 +103,25 @@ export const seatOf = ({ seats }: Layout, id: string): Seat | undefined => seats
 
 /** Returns the seats whose keys are theirs before the move, or after it. */
 export function seatsOf({ seats, move }: Layout, time: 'current' | 'future'): readonly Seat[] {
-  const isLeftOut = move?.kind === (time === 'current' ? 'join' : 'leave')
-  return isLeftOut ? seats.filter(({ id }) => id !== move.id) : seats
+  if (move?.kind !== (time === 'current' ? 'join' : 'leave')) return seats
+  const movers = new Set(moversOf(move))
+  return seats.filter(({ id }) => !movers.has(id))
 }
 
 export function afterStep(layout: Layout, step: Step): Layout {
   const next = applied(layout, step)
   const { move, past = [] } = layout
-  const seat = move && seatOf(next, move.id) === undefined ? seatOf(layout, move.id)! : null
-  return { ...next, past: [{ move, seat }, ...past].slice(0, MAX_PAST_LAYOUTS) }
+  const isRemoved = move !== null && seatOf(next, move.id) === undefined
+  const [seat = null, ...companions] = isRemoved ? moversOf(move).map((id) => seatOf(layout, id)!) : []
+  const replaced: Replaced = { move, seat, ...(companions.length > 0 && { companions }) }
+  return { ...next, past: [replaced, ...past].slice(0, MAX_PAST_LAYOUTS) }
 }
 
 /** Returns a layout that places the keys as the previous one did, or `undefined` if that is no longer recorded. */
 export function beforeStep(layout: Layout): Layout | undefined {
   const [replaced, ...past] = layout.past ?? []
   if (replaced === undefined) return undefined
-  const seats = seatsOf(layout, 'current').concat(replaced.seat ?? [])
+  const seats = seatsOf(layout, 'current').concat(replaced.seat ?? [], replaced.companions ?? [])
   return { ...layout, epoch: layout.epoch - 1, seats, move: replaced.move, past }
 }
 
@@ -113,23 +130,26 @@ function applied(layout: Layout, step: Step): Layout {
   const next = { ...layout, epoch, stamp: step.stamp, move: null }
   if (step.kind === 'abort') return { ...next, seats: seatsOf(layout, 'current') }
   if (step.kind === 'begin') {
-    const { move, seat } = step
+    const { move, seat, companions = [] } = step
     if (seat === null) return { ...next, move }
-    const others = layout.seats.filter(({ id }) => id !== seat.id)
-    return { ...next, move, seats: [...others, { ...seat, since: epoch, isLacking: true }] }
+    const added = [seat, ...companions].map((each) => ({ ...each, since: epoch, isLacking: true }))
+    return { ...next, move, seats: [...layout.seats.filter(({ id }) => id !== seat.id), ...added] }
   }
-  const { kind, id: movedId } = layout.move!
+  const filled = layout.move!.kind === 'spread' ? [] : moversOf(layout.move!)
   const lacks = ({ id, isLacking }: Seat): boolean =>
-    id === movedId && kind !== 'spread' ? false : isLacking || step.absent.includes(id) // mutant: absent-lacks
-  return { ...next, seats: seatsOf(layout, 'future').map((seat) => ({ ...seat, isLacking: lacks(seat) })) }
+    filled.includes(id) ? false : isLacking || step.absent.includes(id) // mutant: absent-lacks
+  const seats = seatsOf(layout, 'future').map((seat) => ({ ...seat, isLacking: lacks(seat) }))
+  return { ...next, seats, ...(step.mostCopies !== undefined && { mostCopies: step.mostCopies }) }
 }
 
 /** Returns a layout from a peer or a file. Throws {@link RingError} MOVE_FAILED if it is malformed or too large. */
 export function checkedLayout(layout: Layout): Layout {
   const { seats, lineage, epoch, stamp, replicationFactor, past = [] } = layout
   const isSeat = (seat: Seat): boolean => typeof seat?.id === 'string' && Array.isArray(seat.tokens)
-  const isValid = [lineage, epoch, stamp, replicationFactor].every(Number.isSafeInteger) && Array.isArray(seats)
-  const isPast = (each: Replaced): boolean => each?.seat === null || isSeat(each?.seat)
+  const numbers = [lineage, epoch, stamp / WITH_COMPANIONS, replicationFactor]
+  const isValid = numbers.every(Number.isSafeInteger) && Array.isArray(seats)
+  const isPast = (each: Replaced): boolean =>
+    (each?.seat === null || isSeat(each?.seat)) && (each.companions ?? []).every(isSeat)
   const hasPast = Array.isArray(past) && past.length <= MAX_PAST_LAYOUTS && past.every(isPast)
   if (!isValid || !hasPast || !seats.every(isSeat))
     throw new RingError('MOVE_FAILED', 'the layout of the ring is malformed')

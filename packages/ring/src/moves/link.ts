@@ -1,20 +1,41 @@
 /** What one member knows of a ring's layout, and its requests to the instances in it. */
-import type { ProblemLogger } from '@hearsay/runtime'
-import { pause } from '@hearsay/runtime/internal'
+import { type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
+import { codeOf, messageOf, pause, TimeLimit } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { handoverIn, isKept, lineageIn } from '../instances/marks.ts'
 import type { InstanceView } from '../lookup/instance-view.ts'
 import type { RingView } from '../lookup/ring-view.ts'
 import type { RequestTime } from '../options/ask-instance.ts'
 import type { RingSystem } from '../system.ts'
+import { Endings } from './endings.ts'
 import { checkedLayout, isLater, isSameVersion, type Layout, seatOf, versionOf } from './layout.ts'
+import { MissedWrites } from './missed-writes.ts'
 import { Placement } from './placement.ts'
-import type { InstanceCalls, InstanceRequest, InstanceResponse, MemberCalls, Operation, Progress } from './protocol.ts'
+import type {
+  InstanceCalls,
+  InstanceRequest,
+  InstanceResponse,
+  MemberCalls,
+  Operation,
+  Progress,
+  Wish,
+} from './protocol.ts'
+import { Waits } from './waits.ts'
 
 /** Timeout of a request that the receiver answers at once, or after saving a small file. */
 export const CONTROL_TIMEOUT_MS = 2000
 /** Maximum number of instances that are asked for their layout at once. */
 const MAX_ASKED = 8
+
+/** What DNS has returned for a seed. A lookup that fails has no addresses. */
+export interface SeedList {
+  readonly seed: string
+  readonly addresses: readonly string[]
+  /** This member's address, if the list has it. */
+  readonly own: string | undefined
+  /** The addresses that have not joined this member's cluster. */
+  readonly unjoined: readonly string[]
+}
 
 /** The parts of a member that a {@link RingLink} depends on. */
 export interface MovesHost {
@@ -31,6 +52,13 @@ export interface MovesHost {
   isAddressInUse(address: string): boolean
   /** Returns the names of the live hearsay members, oldest first. */
   members(): readonly string[]
+  /** Whether the member that ran an instance has announced its leave. */
+  hasLeft(instance: InstanceView): boolean
+  /** Whether a member, or without a name every live hearsay member, can move several instances and skip items. */
+  knowsCompanions(member?: string): boolean
+  hasSeeds(): boolean
+  /** Looks up the seeds that are lists from DNS. */
+  lookUpLists(): Promise<readonly SeedList[]>
   /** Whether this member has seeds, is not one of them, and has never been in a cluster. */
   isUnjoined(): boolean
   /** Whether this member has just started, so that a running cluster may not have found it yet. */
@@ -46,6 +74,8 @@ export interface MoveCounters {
   /** The moves that this member has run. */
   movesCompleted: number
   movesAborted: number
+  /** The repairs that this member's instances have finished. */
+  repairsCompleted: number
   itemsSent: number
   bytesSent: number
   itemsReceived: number
@@ -62,14 +92,21 @@ export class RingLink {
   layout: Layout | undefined
   /** The progress of the moves that this member is running, by their run. */
   readonly driving: Map<number, Progress> = new Map()
+  /** Returns the move for which an instance of this member waits, by its id. */
+  readonly wishes: Map<string, () => Wish | null> = new Map()
+  readonly endings: Endings
+  readonly missed: MissedWrites
+  readonly waits: Waits
   readonly counters: MoveCounters = {
     movesCompleted: 0,
     movesAborted: 0,
+    repairsCompleted: 0,
     itemsSent: 0,
     bytesSent: 0,
     itemsReceived: 0,
     bytesReceived: 0,
   }
+  readonly #warnings: ThrottledLogger
   readonly #listeners = new Set<() => void>()
   /** The greetings in flight, by instance. */
   readonly #greetings = new Map<string, Promise<InstanceCalls['hello'][1] | undefined>>()
@@ -81,6 +118,10 @@ export class RingLink {
     this.#local = local
     this.key = key
     this.host = host
+    this.#warnings = new ThrottledLogger(host.system, host.logger)
+    this.endings = new Endings(this)
+    this.missed = new MissedWrites(this)
+    this.waits = new Waits(key, host)
   }
 
   get placement(): Placement | undefined {
@@ -127,14 +168,11 @@ export class RingLink {
     const entries = this.host.view().instances.filter(({ id }) => !this.#local.has(id))
     const local = lineage === this.layout?.lineage ? [...this.#local].filter(([, { hasData }]) => hasData) : []
     return [
-      ...entries.filter((entry) => lineageIn(entry.versions) === lineage && !this.hasEnded(entry)).map(({ id }) => id),
+      ...entries
+        .filter((entry) => lineageIn(entry.versions) === lineage && !this.endings.hasEnded(entry))
+        .map(({ id }) => id),
       ...local.map(([id]) => id),
     ]
-  }
-
-  /** Whether an instance's data is certainly gone: it was not kept, and another process has its address. */
-  hasEnded(entry: InstanceView): boolean {
-    return !isKept(entry.versions, false) && this.host.isDead(entry) && this.host.isAddressInUse(entry.address)
   }
 
   /** Returns the member to which an instance's requests go, or `undefined` if the instance is stopped. */
@@ -193,6 +231,17 @@ export class RingLink {
       }
   }
 
+  /** Resolves with the responses of these instances to `hello` that arrive within `waitMs`, by id. */
+  async poll(ids: Iterable<string>, args: InstanceCalls['hello'][0] = {}, waitMs: number = CONTROL_TIMEOUT_MS) {
+    const answers = new Map<string, InstanceCalls['hello'][1]>()
+    const ask = async (id: string): Promise<void> => {
+      const answer = await this.hello(id, args)
+      if (answer) answers.set(id, answer)
+    }
+    await new TimeLimit(this.host.system, waitMs).allows(Promise.all(Array.from(ids, ask)))
+    return new Map(answers)
+  }
+
   /** Asks some running instances for their layout. Resolves when one has a later one, or all have responded. */
   async refresh(): Promise<void> {
     const { layout, host } = this
@@ -210,6 +259,16 @@ export class RingLink {
     const running = ids.filter((id) => this.routeTo(id) !== undefined)
     const ranked = running.map((id) => ({ id, rank: this.host.system.random() })).sort((a, b) => a.rank - b.rank)
     return ranked.slice(0, count).map(({ id }) => id)
+  }
+
+  /** Warns of a failure in the background, after which an instance of this member tries again. */
+  reportFailure(instance: string, error: unknown): void {
+    this.#warnings.warn(`${instance} ${codeOf(error)}`, 'this instance could not move its data, and tries again', {
+      ring: this.key,
+      instance,
+      error: messageOf(error),
+      code: 'HEARSAY_RING_MOVE_FAILED',
+    })
   }
 
   randomId(): number {

@@ -2,21 +2,33 @@
 import { codeOf, shown } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { handoverIn } from '../instances/marks.ts'
-import { afterStep, checkedLayout, type Layout, type Move, type MoveKind, type Seat, type Step } from './layout.ts'
+import {
+  afterStep,
+  checkedLayout,
+  type Layout,
+  type Move,
+  type MoveKind,
+  type Seat,
+  type Step,
+  WITH_COMPANIONS,
+} from './layout.ts'
 import { CONTROL_TIMEOUT_MS, Outdated, type RingLink } from './link.ts'
-import { Placement } from './placement.ts'
+import { Placement, quorumOf, rangesOfGroups } from './placement.ts'
 import { copiesOf, missingSources, missingTargets } from './plan.ts'
 import type { Progress } from './protocol.ts'
+import { seal } from './sealing.ts'
+import { Turn } from './turn.ts'
 import { decide } from './votes.ts'
+import { named } from './waits.ts'
 
 /** Interval at which a move checks whether it can go on, unless the layout changes earlier. */
 const POLL_MS = 250
 /** Pause after a turn that was given up for lack of sources, in which other moves can take theirs. */
 const BLOCKED_PAUSE_MS = 1000
+/** How long a hook that has already stalled holds up a move before that is reported. */
+const STALL_REPORT_MS = 10_000
 /** How long a finished move waits for the other instances to drop what they have lost. */
 const SETTLE_TIMEOUT_MS = 5000
-/** Maximum number of instances in an error message. */
-const MAX_NAMED = 10
 
 export interface MoveRequest {
   readonly kind: MoveKind
@@ -24,6 +36,8 @@ export interface MoveRequest {
   /** The place of an instance that joins or refills. */
   readonly seat?: Omit<Seat, 'since' | 'isLacking'> | undefined
   readonly acceptsLoss?: boolean | undefined
+  /** Whether an instance asks for its own join or leave, which can then share a turn with those of others. */
+  readonly isOwn?: boolean | undefined
   /** Whether the move is still needed in a layout. It ends without an error when it is not. */
   isNeeded(layout: Layout): boolean
   /** Called when the move has the turn. */
@@ -46,16 +60,19 @@ class Blocked extends Error {
 }
 
 /**
- * Resolves with whether this call has committed the move. Rejects with {@link RingError} MOVE_FAILED, MOVE_BLOCKED or
+ * Resolves with whether the move was committed for this call. Rejects with {@link RingError} MOVE_FAILED, MOVE_BLOCKED or
  * MOVE_UNSUPPORTED, after which the ring is as it was.
  */
 export async function runMove(link: RingLink, request: MoveRequest): Promise<boolean> {
   const mover = new Mover(link, request)
-  link.driving.set(mover.move.run, { items: 0, bytes: 0 })
+  link.driving.set(mover.move.run, { items: 0, bytes: 0, share: 0 })
+  if (request.isOwn) link.wishes.set(request.id, () => mover.turn.wish)
   try {
     return await mover.run()
   } finally {
     link.driving.delete(mover.move.run)
+    if (request.isOwn) link.wishes.delete(request.id)
+    link.waits.end(mover.subject)
     if (link.layout?.move?.run === mover.move.run) await mover.abort(link.layout)
   }
 }
@@ -86,13 +103,33 @@ async function announce(link: RingLink, op: 'hello' | 'settle'): Promise<string[
   return ids.filter((_, at) => results[at])
 }
 
+/** Names the instances that a move lacks. Giving up an instance is a remedy only if it does not answer. */
+async function reasonOfBlock(link: RingLink, missing: readonly string[]): Promise<string> {
+  const answers = await link.poll(missing)
+  const [silent, running] = [missing.filter((id) => !answers.has(id)), missing.filter((id) => answers.has(id))]
+  if (silent.length > 0) return stoppedInstances(silent)
+  return `it needs instances that run, but lack their data, hang in a hook or cannot write their dataDir (${named(running)}). See their logs, and restart them with their volumes. If a volume is lost, stop its instance`
+}
+
+export const stoppedInstances = (ids: readonly string[]): string =>
+  `it needs instances that are stopped or unreachable (${named(ids)}). Start them, or give up their data with ring.forget(id, { acceptLoss: true })`
+
 class Mover {
-  readonly move: Move
+  move: Move
+  readonly turn: Turn
+  /** Identifies the move among the waits of the ring. */
+  readonly subject: string
   readonly #link: RingLink
   readonly #request: MoveRequest
   #progressAtMs: number
   /** Since when the move has lacked instances. Copying the same keys again is no progress then. */
-  #blocked: { readonly sinceMs: number; readonly missing: readonly string[] } | undefined
+  #blocked: { readonly sinceMs: number; readonly reason: string } | undefined
+  /** Set if the move accepts a loss because these instances have no data any more. */
+  #gone: readonly string[] | undefined
+  /** The fraction of the keys whose writes may be lost, and the replicas that had them. */
+  #loss: { readonly share: number; readonly ids: readonly string[] } | undefined
+  /** Whether another instance's move has included this one. */
+  #wasCompanion = false
   /** The stamp of the commit that was proposed last, which another proposer may complete. */
   #commit: { readonly stamp: number; readonly epoch: number } | undefined
 
@@ -102,6 +139,8 @@ class Mover {
     this.#request = request
     this.#progressAtMs = link.host.system.now()
     this.move = { kind, id, acceptsLoss, driver: link.host.name, run: link.randomId() }
+    this.turn = new Turn(link, request, this.move.run)
+    this.subject = `move ${id}`
   }
 
   async run(): Promise<boolean> {
@@ -119,8 +158,12 @@ class Mover {
       } catch (error) {
         if (error instanceof Outdated) continue
         if (!(error instanceof Blocked)) throw error
-        this.#blocked = { sinceMs: this.#blocked?.sinceMs ?? link.host.system.now(), missing: error.missing }
         if (isOwn) await this.abort(layout)
+        if (this.turn.dismissCompanions(error.missing) || (await this.#acceptsEndings(error.missing))) continue
+        const reason = await reasonOfBlock(link, error.missing)
+        this.#blocked = { sinceMs: this.#blocked?.sinceMs ?? link.host.system.now(), reason }
+        this.turn.wasBlocked = true
+        this.#noteWait(reason)
         if (link.layout === layout || isOwn) this.#assertMayGoOn()
         await link.pause(isOwn ? BLOCKED_PAUSE_MS : POLL_MS, signal)
         // Those that are missing may have left since.
@@ -140,7 +183,9 @@ class Mover {
   /** The decision must outlive this member, which may be about to exit, and whose vote it may otherwise depend on. */
   async #finish(): Promise<boolean> {
     const link = this.#link
-    if (this.#commit === undefined) return false
+    const isCarried = this.#wasCompanion && this.move.kind === 'leave'
+    if (this.#commit === undefined && !isCarried) return this.#wasCompanion
+    if (this.#loss && this.#loss.share > 0) link.endings.reportLoss(this.#loss.ids, this.#loss.share)
     for (;;) {
       const told = await announce(link, 'settle')
       const running = link.layout?.seats.filter(({ id }) => link.routeTo(id) !== undefined) ?? []
@@ -148,7 +193,7 @@ class Mover {
       this.#assertMayGoOn()
       await link.pause(POLL_MS, this.#request.signal)
     }
-    link.counters.movesCompleted++
+    if (!isCarried) link.counters.movesCompleted++
     return true
   }
 
@@ -156,8 +201,24 @@ class Mover {
     const link = this.#link
     const { seat } = this.#request
     this.#assertAllHaveHooks()
-    const full = seat ? { ...seat, since: 0, isLacking: true } : null
-    const step: Step = { kind: 'begin', move: this.move, seat: full, stamp: link.randomId() }
+    const companions = this.move.acceptsLoss ? [] : await this.turn.companionsIn(layout)
+    if (link.layout !== layout) return
+    if (companions === undefined) {
+      this.#progressed()
+      await link.pause(POLL_MS, this.#request.signal)
+      return link.layout === layout ? link.refresh() : undefined
+    }
+    const placed = (each: NonNullable<typeof seat>): Seat => ({ ...each, since: 0, isLacking: true })
+    const alone: Step = { kind: 'begin', move: this.move, seat: seat ? placed(seat) : null, stamp: link.randomId() }
+    const step: Step =
+      companions.length === 0
+        ? alone
+        : {
+            ...alone,
+            move: { ...this.move, companions: companions.map(({ id, run }) => ({ id, run })) },
+            companions: companions.flatMap((each) => (each.seat ? placed(each.seat) : [])),
+            stamp: alone.stamp + WITH_COMPANIONS, // mutant: older-refuses
+          }
     const placement = Placement.of(checkedLayout(afterStep(layout, step)))
     const copies = copiesOf(placement)
     const isUp = (id: string): boolean => link.routeTo(id) !== undefined
@@ -169,12 +230,46 @@ class Mover {
   }
 
   async #decide(layout: Layout, step: Step): Promise<void> {
+    // An instance that has fallen silent meanwhile still has its vote and its data.
+    if (this.#gone && (await this.#link.endings.gone()).length === 0) {
+      this.#gone = undefined
+      this.move = { ...this.move, acceptsLoss: false }
+      if (layout.move?.run === this.move.run) await this.abort(layout)
+      if (this.#link.layout === layout && layout.move?.acceptsLoss)
+        throw new Blocked([...Placement.of(layout).seats.keys()].filter((id) => !this.#link.routeTo(id)))
+      throw new Outdated()
+    }
     const silent = await decide(this.#link, layout, step, this.move.acceptsLoss)
     if (silent.length > 0) throw new Blocked(silent)
   }
 
+  /** Lets the move go on without instances whose data is gone for good, if it lacks no others. */
+  async #acceptsEndings(missing: readonly string[]): Promise<boolean> {
+    if (this.move.acceptsLoss) return false
+    const gone = await this.#link.endings.gone()
+    if (gone.length === 0 || !missing.every((id) => gone.includes(id))) return false // mutant: only-ended-given-up
+    this.#gone = gone
+    this.move = { ...this.move, acceptsLoss: true }
+    return true
+  }
+
+  /** Returns what is lost if a quorum of some keys' replicas has no data to offer. */
+  #lossIn({ movedGroups }: Placement): { share: number; ids: string[] } {
+    const { kind, id } = this.move
+    const gone = new Set([...(this.#gone ?? []), ...(kind === 'refill' ? [id] : [])])
+    const lost = movedGroups.filter(
+      ({ current }) => current.filter((each) => gone.has(each)).length >= quorumOf(current),
+    )
+    return { share: rangesOfGroups(lost).share, ids: [...gone].sort() }
+  }
+
   async #awaitTurn(layout: Layout): Promise<void> {
     const link = this.#link
+    if (layout.move!.companions?.some(({ run }) => run === this.move.run)) {
+      this.#wasCompanion = true
+      this.#request.onTurn?.()
+    } else if (this.turn.interrupts(layout)) await this.abort(layout) // mutant: leave-interrupts
+    if (link.layout !== layout) return
     // That move has its own limit.
     if (await checkMove(link, layout)) this.#progressed()
     else if (this.move.acceptsLoss) await this.#decide(layout, { kind: 'abort', stamp: link.randomId() })
@@ -190,7 +285,9 @@ class Mover {
     const absent = await this.#copy(placement)
     await this.#seal(placement) // mutant: release-before-commit
     this.#commit = { stamp: this.#link.randomId(), epoch: layout.epoch + 1 }
-    await this.#decide(layout, { kind: 'commit', absent, stamp: this.#commit.stamp })
+    this.#loss = this.#lossIn(placement)
+    const mostCopies = Math.max(layout.mostCopies ?? 0, placement.copyCount)
+    await this.#decide(layout, { kind: 'commit', absent, mostCopies, stamp: this.#commit.stamp })
   }
 
   /** Resolves with the instances that should have copied keys, and are stopped or empty. They refill later. */
@@ -203,6 +300,7 @@ class Mover {
       const missing = missingTargets(placement, absent)
       if (missing.length > 0 && !this.move.acceptsLoss) throw new Blocked(missing)
       const targets = [...new Set(copies.map(({ target }) => target))].filter(isPresent)
+      for (const id of targets) progress.getOrInsert(id, { items: 0, bytes: 0 })
       const results = await Promise.all(targets.map((id) => this.#pull(placement.layout, id, [...absent], progress)))
       if (results.every(Boolean)) return absent
       absent.push(...targets.filter((_, at) => !results[at]))
@@ -216,6 +314,8 @@ class Mover {
     for (;;) {
       if (link.layout !== layout || !link.driving.has(this.move.run)) throw new Outdated()
       this.#assertMayGoOn()
+      // Such a member refuses the layout, so its calls would fail until the move ends.
+      if (layout.move!.companions && !link.host.knowsCompanions()) throw new Blocked([])
       const status = await link.call(id, 'pull', { absent }, layout).catch((error: unknown) => {
         if (error instanceof Outdated) throw error
         // One that cannot save its record refills later, like one that is stopped.
@@ -227,46 +327,49 @@ class Mover {
         continue
       }
       if (status.isInHook || status.bytes > (progress.get(id)?.bytes ?? 0)) this.#progressAtMs = link.host.system.now()
-      progress.set(id, status)
-      const sum = (name: keyof Progress): number => [...progress.values()].reduce((all, each) => all + each[name], 0)
-      if (link.driving.has(this.move.run)) link.driving.set(this.move.run, { items: sum('items'), bytes: sum('bytes') })
+      progress.set(id, status.outcome === 'done' ? { ...status, share: 1 } : status)
+      const sum = (name: keyof Progress): number =>
+        [...progress.values()].reduce((all, each) => all + (each[name] ?? 0), 0)
+      const total = { items: sum('items'), bytes: sum('bytes'), share: sum('share') / progress.size }
+      if (link.driving.has(this.move.run)) link.driving.set(this.move.run, total)
+      // A companion gets its error from a move of its own.
+      const isCompanion = this.move.kind === 'join' && id !== this.move.id
+      if (status.stalled?.instance === id && (isCompanion || this.#canDoWithout(layout, [...absent, id]))) return false // mutant: stalled-target
+      if (status.stalled)
+        this.#noteWait(
+          `the hook handover.${status.stalled.hook} of ${status.stalled.instance} has not returned`,
+          STALL_REPORT_MS,
+        )
       if (status.outcome === 'blocked') throw new Blocked(status.missing)
+      if (status.outcome === 'failed' && isCompanion) return false
       if (status.outcome === 'failed') throw this.#error('MOVE_FAILED', `${status.reason}. Fix the hook, and try again`)
       if (status.outcome !== 'running') return status.outcome === 'done'
     }
   }
 
-  /**
-   * Keeps a caller with this layout from reading a key without the writes of the next. Either the replaced replica
-   * stops serving it, or so many others stop that no quorum is left.
-   */
+  #canDoWithout(layout: Layout, absent: readonly string[]): boolean {
+    return this.move.kind === 'leave' && missingTargets(Placement.of(layout), absent).length === 0
+  }
+
   async #seal(placement: Placement): Promise<void> {
-    const { layout, groups } = placement
-    const seal = async (ids: readonly string[], isWhole: boolean): Promise<string[]> => {
-      const unique = [...new Set(ids)]
-      const results = await Promise.allSettled(unique.map((id) => this.#link.call(id, 'seal', { isWhole }, layout)))
-      return unique.filter((_, at) => results[at]!.status === 'fulfilled')
-    }
-    const sealed = await seal(
-      groups.flatMap(({ outgoing }) => outgoing ?? []),
-      false,
-    )
-    const open = groups.filter(({ outgoing }) => outgoing !== undefined && !sealed.includes(outgoing)) // mutant: seal-survivors
-    const stopped = await seal(
-      open.flatMap(({ current, outgoing }) => current.filter((id) => id !== outgoing)),
-      true,
-    )
-    if (this.#link.layout !== layout) throw new Outdated()
-    const missing = open.flatMap(({ current }) => {
-      const others = current.filter((id) => !stopped.includes(id))
-      return others.length >= placement.quorum ? others : []
-    })
+    const missing = await seal(this.#link, placement)
+    if (this.#link.layout !== placement.layout) throw new Outdated()
     if (missing.length > 0 && !this.move.acceptsLoss) throw new Blocked(missing)
+  }
+
+  #noteWait(reason: string, afterMs?: number): void {
+    const { kind, id } = this.move
+    this.#link.waits.note(
+      this.subject,
+      `the ${kind} of ${shown(id)} in the ring ${this.#link.key} is waiting, because ${reason}`,
+      afterMs,
+    )
   }
 
   #progressed(): void {
     this.#progressAtMs = this.#link.host.system.now()
     this.#blocked = undefined
+    this.#link.waits.end(this.subject)
   }
 
   #assertMayGoOn(): void {
@@ -282,11 +385,7 @@ class Mover {
         'MOVE_FAILED',
         `it has made no progress for ${stallMs / 1000} s. Check the hooks and the network`,
       )
-    const missing = this.#blocked.missing.slice(0, MAX_NAMED).join(', ')
-    throw this.#error(
-      'MOVE_BLOCKED',
-      `it needs instances that are stopped, unreachable, empty or unable to write their dataDir (${missing}). Repair them, or give up their data with ring.forget(id, { acceptLoss: true })`,
-    )
+    throw this.#error('MOVE_BLOCKED', this.#blocked.reason)
   }
 
   /** Their callers place keys by the entries, and so would read a replica that has dropped its data. */
@@ -305,8 +404,10 @@ class Mover {
   }
 }
 
+export const SECOND_RING = 'To add or remove the hooks, move the data to a ring with another key'
+
 export const unsupported = (key: string, id: string): RingError =>
   new RingError(
     'MOVE_UNSUPPORTED',
-    `no data can move in the ring ${key} while its instance ${shown(id)} has no handover hooks. Restart that instance with the option handover, or forget it`,
+    `no data can move in the ring ${key} while its instance ${shown(id)} has no handover hooks. ${SECOND_RING}, or forget that instance`,
   )

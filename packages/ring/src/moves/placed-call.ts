@@ -7,8 +7,9 @@ import { type Cancellation, codeOf, messageOf, shown } from '@hearsay/runtime/in
 import { type ReplicaFailure, RingError } from '../errors.ts'
 import { isMistake } from '../options/ask-instance.ts'
 import { OUTGOING } from './holder.ts'
+import { moversOf } from './layout.ts'
 import type { RingLink } from './link.ts'
-import type { Placement, Replicas } from './placement.ts'
+import { type Placement, quorumOf, type Replicas } from './placement.ts'
 
 /** The errors after which the handler has not run. */
 const NOT_RUN: readonly unknown[] = ['NOT_OWNER', 'UNKNOWN_MEMBER', 'UNREACHABLE', 'INSTANCE_UNREACHABLE']
@@ -130,6 +131,7 @@ export class PlacedCall {
   #refusalCount = 0
   #isRecovering = false
   #hasSent = false
+  #hasSucceeded = false
   #disarmRetry: Disarm | undefined
   #settle: Settlers | undefined
 
@@ -181,7 +183,7 @@ export class PlacedCall {
     this.#metCount = 0
     const only = instance === undefined ? undefined : [instance]
     this.#replicas = only
-      ? [{ current: only, future: only, outgoing: undefined }]
+      ? [{ current: only, future: only, outgoing: [] }]
       : (tokens?.map((token) => placement.replicasOf(token)) ?? placement.groups)
     for (const { id, attempts } of this.#callees.values())
       for (const attempt of attempts) this.#dropOutdated(id, attempt, isOtherLineage)
@@ -231,15 +233,16 @@ export class PlacedCall {
 
   /** Whether enough of an item's current replicas, and for a write of its future ones, pass a test. */
   #hasQuorum({ current, future }: Replicas, item: number, test: (callee: Callee, item: number) => boolean): boolean {
-    const { seats, quorum } = this.#placement!
+    const { seats } = this.#placement!
     const { instance, isRead } = this.#request
     const passes = (id: string): boolean => test.call(this, this.#callee(id), item)
     if (instance !== undefined) return passes(instance) && (!isRead || seats.get(instance)?.isLacking === false)
+    const quorum = quorumOf(current)
     let count = 0
     for (const id of current) if (count < quorum && passes(id) && !seats.get(id)!.isLacking) count++
     if (count < quorum) return false
     // mutant: future-quorum
-    return isRead || future === current || future.filter(passes).length >= Math.min(quorum, future.length)
+    return isRead || future === current || future.filter(passes).length >= quorumOf(future)
   }
 
   #mayRespond(callee: Callee, item: number): boolean {
@@ -265,7 +268,22 @@ export class PlacedCall {
       (seats.get(callee.id)?.isLacking === false &&
         replicas.some(({ current }, item) => current.includes(callee.id) && this.#hasResponded(callee, item)))
     this.#close()?.resolve(this.#responders.filter(isCurrent).map(({ id, answer }) => ({ instance: id, answer })))
+    this.#hasSucceeded = true
+    if (this.#errors) this.#reportMisses()
     return true
+  }
+
+  /** Has the replicas that an acknowledged write has not reached repair its keys. */
+  #reportMisses(): void {
+    const { tokens, instance, isRead } = this.#request
+    if (!this.#hasSucceeded || isRead || instance !== undefined) return
+    for (const id of this.#errors!.keys())
+      for (const [item, { current, future }] of this.#replicas.entries()) {
+        const outcome = this.#outcomeOf(this.#callee(id), item)
+        if (outcome === 'sent' || typeof outcome === 'object' || !(current.includes(id) || future.includes(id)))
+          continue
+        this.#link.missed.note(id, tokens?.[item]) // mutant: caller-hints
+      }
   }
 
   #sendUnsent(placement: Placement, leftMs: number): void {
@@ -282,7 +300,7 @@ export class PlacedCall {
           callee.unsent = { items: [tokens ? item : 0], outcome: 'sent', isOutgoing: false }
           called.push(callee)
         } else if (tokens) callee.unsent.items.push(item)
-        callee.unsent.isOutgoing ||= id === outgoing
+        callee.unsent.isOutgoing ||= outgoing.includes(id)
       }
     }
     this.#hasSent = true
@@ -314,6 +332,7 @@ export class PlacedCall {
       else attempt.outcome = NOT_RUN.includes(codeOf(error)) ? 'stopped' : 'failed'
     }
     this.#advance()
+    if (this.#errors) this.#reportMisses()
   }
 
   /** Resolves with whether a replica that has refused a request may accept it now. */
@@ -323,7 +342,8 @@ export class PlacedCall {
     if (cancellation.aborted) return false
     const answer = link.placement === placement ? await link.greet(id) : undefined
     if (link.placement !== placement) return true
-    if (answer === undefined || (answer.state === 'empty' && placement.layout.move?.id !== id)) return false
+    const { move } = placement.layout
+    if (answer === undefined || (answer.state === 'empty' && !(move && moversOf(move).includes(id)))) return false
     // It was behind, or else it is waiting for the next layout.
     if (this.#refusalCount++ >= placement.quorum)
       await link.pause(

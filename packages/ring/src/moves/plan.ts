@@ -1,57 +1,66 @@
-/** Decides who copies which keys from whom in a layout's move. */
-import type { Group, Placement } from './placement.ts'
+/** Decides who copies which keys from whom, in a layout's move or in a repair. */
+import type { KeyRanges } from '../lookup/range-set.ts'
+import { blockingCountOf, type Group, type Placement } from './placement.ts'
 
 /** The keys of one group that one instance has to copy. */
 export interface Copy {
   readonly group: Group
   readonly target: string
-  /** The source that is enough by itself: the replica that is replaced, or the one that spreads its data. */
+  /** The source that is enough by itself: the replica that the target replaces, or the one that spreads its data. */
   readonly preferred: string | undefined
-  /** The sources if there is no such instance, or it is gone. All that can be reached are read. */
+  /** The sources if there is no such instance, or it is gone. */
   readonly others: readonly string[]
   /** How many of `others` it takes to have every acknowledged write. */
   readonly neededCount: number
 }
 
-/** Returns the instances that copy a group's keys. `absent` names those that cannot. */
-function targetsOf({ layout }: Placement, group: Group, absent: readonly string[]): readonly string[] {
-  const { kind, id } = layout.move!
+const hasData = ({ seats }: Placement, id: string): boolean => !seats.get(id)!.isLacking
+
+function copyOf(placement: Placement, group: Group, target: string, replaced?: string): Copy {
+  const peers = group.current.filter((each) => each !== target)
+  const ownCount = Number(peers.length < group.current.length && hasData(placement, target))
+  // mutant: all-survivors
+  const neededCount = Math.min(blockingCountOf(group.current) - ownCount, peers.length)
+  const preferred = replaced !== undefined && hasData(placement, replaced) ? replaced : undefined
+  return { group, target, preferred, others: peers.filter((id) => hasData(placement, id)), neededCount }
+}
+
+/** Returns the copies of one group. `absent` names the instances that cannot make theirs. */
+function copiesIn(placement: Placement, group: Group, absent: readonly string[]): Copy[] {
+  const { kind, id } = placement.layout.move!
   const { current, future, outgoing } = group
-  if (kind === 'refill') return current.includes(id) ? [id] : []
-  if (kind === 'spread') return current.filter((each) => each !== id)
+  if (kind === 'refill') return [copyOf(placement, group, id)]
+  if (kind === 'spread')
+    return current.flatMap((target) =>
+      target === id ? [] : { group, target, preferred: id, others: [], neededCount: 1 },
+    )
   const incoming = future.filter((each) => !current.includes(each))
-  // Without a successor, the keys go to the replicas that remain.
-  const isReplaced = incoming.some((each) => !absent.includes(each))
-  return outgoing === undefined || isReplaced ? incoming : future
+  // If each replica that goes has a successor of its own, every write keeps its number of copies.
+  const isReplaced = incoming.length >= outgoing.length && !incoming.some((each) => absent.includes(each)) // mutant: one-successor-each
+  if (isReplaced || outgoing.length === 0)
+    return incoming.map((target, at) => copyOf(placement, group, target, outgoing[at]))
+  return future.map((target) => copyOf(placement, group, target, outgoing.length === 1 ? outgoing[0] : undefined))
 }
 
 /** Returns all copies of the layout's move, including those whose target is absent. */
-export function copiesOf(placement: Placement, absent: readonly string[] = []): Copy[] {
-  const { kind, id } = placement.layout.move!
-  const hasData = (each: string): boolean => !placement.seats.get(each)!.isLacking
-  return placement.groups.flatMap((group) =>
-    targetsOf(placement, group, absent).map((target): Copy => {
-      if (kind === 'spread') return { group, target, preferred: id, others: [], neededCount: 1 }
-      const peers = group.current.filter((each) => each !== target)
-      const ownCount = Number(peers.length < group.current.length && hasData(target))
-      // mutant: all-survivors
-      const neededCount = Math.min(placement.blockingCount(group.current) - ownCount, peers.length)
-      const preferred = group.outgoing !== undefined && hasData(group.outgoing) ? group.outgoing : undefined
-      return { group, target, preferred, others: peers.filter(hasData), neededCount }
-    }),
-  )
-}
+export const copiesOf = (placement: Placement, absent: readonly string[] = []): Copy[] =>
+  placement.movedGroups.flatMap((group) => copiesIn(placement, group, absent))
+
+/** Returns the copies after which a replica has every acknowledged write of these keys. */
+export const repairsOf = (placement: Placement, id: string, keys: KeyRanges): Copy[] =>
+  placement.groupsIn(keys.within(placement.rangesOf(id))).map((group) => copyOf(placement, group, id))
 
 /**
  * Returns the instances for lack of which the move must not end without the absent ones. Those would have to refill,
  * and so each of their keys must keep enough other replicas to copy from.
  */
 export function missingTargets(placement: Placement, absent: readonly string[]): string[] {
-  const isLacking = (id: string): boolean => absent.includes(id) || placement.seats.get(id)!.isLacking
-  return placement.groups.flatMap(({ current, future }) => {
-    if (future.length === 0) return current
+  const { current, future: anyFuture } = placement.replicasOf(0)
+  if (anyFuture.length === 0) return [...current]
+  const isLacking = (id: string): boolean => absent.includes(id) || !hasData(placement, id)
+  return placement.groupsIn(placement.rangesOf(...absent)).flatMap(({ future }) => {
     const lacking = future.filter(isLacking)
-    const canRefill = future.length - lacking.length >= placement.blockingCount(future) // mutant: absent-refills
+    const canRefill = future.length - lacking.length >= blockingCountOf(future) // mutant: absent-refills
     return canRefill || !future.some((id) => absent.includes(id)) ? [] : lacking
   })
 }

@@ -1,5 +1,6 @@
 /** What an instance with `handover` remembers across restarts, in a file beside its tokens. */
 import { RingError } from '../errors.ts'
+import { KeyRanges } from '../lookup/range-set.ts'
 import { checkedLayout, type Layout } from './layout.ts'
 import type { Vote } from './protocol.ts'
 import { NO_VOTE } from './votes.ts'
@@ -15,8 +16,6 @@ export interface InstanceRecord {
   filled: { readonly lineage: number; readonly since: number } | null
   /** Whether the data outlasts the process. */
   isKept: boolean
-  /** Set while the instance has data from before the ring had a layout. */
-  isUnplaced: boolean
   /** Set until the replicas of another lineage have copied the instance's data. */
   mustSpread: boolean
   /** The bounds of the ranges that the instance has stored and not dropped. */
@@ -33,7 +32,6 @@ export const newRecord = (): InstanceRecord => ({
   seal: 'none',
   filled: null,
   isKept: false,
-  isUnplaced: false,
   mustSpread: false,
   held: [],
   generation: 0,
@@ -44,7 +42,8 @@ export const formatRecord = (record: InstanceRecord): string => `${JSON.stringif
 
 /** Throws if the text is not a record of this format. */
 export function parseRecord(text: string): InstanceRecord {
-  const { format, ...record } = JSON.parse(text) as InstanceRecord & { readonly format: unknown }
+  const { format, isUnplaced, ...record } = JSON.parse(text) as InstanceRecord &
+    Record<'format' | 'isUnplaced', unknown>
   const isValid =
     format === FORMAT &&
     Number.isSafeInteger(record.generation) &&
@@ -52,5 +51,6 @@ export function parseRecord(text: string): InstanceRecord {
     [record.held, record.generations].every(Array.isArray)
   if (!isValid) throw new RingError('MOVE_FAILED', `it is not a record of format ${FORMAT}`)
   if (record.layout !== null) checkedLayout(record.layout)
-  return record
+  // Release 0.3 saved this flag for data from before the ring had a layout, which may be that of any key.
+  return isUnplaced ? { ...record, mustSpread: true, held: [...KeyRanges.all.bounds] } : record
 }

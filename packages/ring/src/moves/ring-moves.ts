@@ -1,7 +1,7 @@
 /** One member's part in one ring with `handover`: as a caller, as a witness of its founding, and for its instances. */
 import { shown, stringOf } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
-import { handoverIn, lineageIn, NO_DATA } from '../instances/marks.ts'
+import { handoverIn, isKept, lineageIn, NO_DATA } from '../instances/marks.ts'
 import {
   DEFAULT_HEARTBEAT_TIMEOUT_MS,
   DEFAULT_REPLICATION_FACTOR,
@@ -13,32 +13,43 @@ import type { FanOut } from '../requests/fan-out.ts'
 import type { ReplicaCall } from '../requests/replica-call.ts'
 import { Witness } from './founding.ts'
 import { Holder } from './holder.ts'
-import { FORGET_STALL_MS, MovingInstance } from './instance.ts'
-import { type MoveKind, seatOf } from './layout.ts'
+import { MovingInstance } from './instance.ts'
+import { type MoveKind, moversOf, seatOf } from './layout.ts'
 import { type MoveCounters, type MovesHost, RingLink } from './link.ts'
-import { runMove } from './mover.ts'
+import { runMove, SECOND_RING, unsupported } from './mover.ts'
 import { type AskPlaced, PlacedFanOut } from './placed-fan-out.ts'
 import type { InstanceRequest, MemberCalls, MemberRequest } from './protocol.ts'
 import { type InstanceRecord, newRecord, parseRecord } from './record.ts'
+import { FORGET_STALL_MS } from './removals.ts'
+import type { RingProblem } from './waits.ts'
 
 /** The result of `Ring.moveStatus`. */
 export interface MoveStatus {
   /** The move that has the turn, if any. */
   readonly move?: {
     /**
-     * `refill` copies the keys of an instance that has lost its data, and `spread` the data of one that had no place.
+     * `refill` copies the keys of an instance that has lost its data, and `spread` the data of one from a second founding.
      */
     readonly kind: MoveKind
     readonly instance: string
+    /** That instance, and those that join or leave with it. */
+    readonly instances: readonly string[]
     /** The member that runs the move. */
     readonly member: string
-    /** What has been copied so far, or `undefined` if that member does not respond. */
-    readonly progress: { readonly items: number; readonly bytes: number } | undefined
+    /**
+     * What has been copied so far, or `undefined` if that member does not respond. `share` estimates the fraction that
+     * is done, from 0 to 1.
+     */
+    readonly progress: { readonly items: number; readonly bytes: number; readonly share?: number } | undefined
   }
   /** The running instances that wait for their turn to join or to refill. */
   readonly waiting: readonly string[]
   /** The instances that have keys, and are stopped or lack their data. */
   readonly unavailable: readonly string[]
+  /** The running instances that may lack acknowledged writes, until they have repaired their keys. */
+  readonly behind: readonly string[]
+  /** The number of replicas that each key has in the layout, and the most that it has had. */
+  readonly copies: { readonly count: number; readonly most: number }
 }
 
 /** The result of `Ring.moveMetrics`. */
@@ -54,6 +65,8 @@ export class RingMoves {
   readonly #link: RingLink
   readonly #witness = new Witness()
   readonly #holders = new Map<string, Holder>()
+  /** For each instance that has left, when its last call of `drop` ends. */
+  readonly #drops = new Map<string, Promise<unknown>>()
   readonly #placedViews = new WeakMap<RingView, boolean>()
 
   constructor(key: string, host: MovesHost) {
@@ -69,7 +82,7 @@ export class RingMoves {
     return this.#holders.get(id)
   }
 
-  /** Whether a layout places the ring's keys. Until all instances of an older ring have the hooks, the entries do. */
+  /** Whether a layout places the ring's keys. In a ring without hooks, the entries do. */
   isPlaced(view: RingView): boolean {
     if (!this.#placedViews.has(view)) {
       const entries = view.instances.filter(({ tokens }) => tokens.length > 0)
@@ -99,33 +112,35 @@ export class RingMoves {
   }
 
   /** Creates the instance, which answers requests from now on. Its registration joins and closes it. */
-  open(options: RingOptions, { handover, keepOnLeave = false }: JoinOptions, saved: InstanceRecord | undefined) {
+  open(
+    options: RingOptions,
+    { handover, keepOnLeave = false, mayFound }: JoinOptions,
+    saved: InstanceRecord | undefined,
+  ) {
     const { instance, tokenStore, hasRandomId, heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS } = options
     const { replicationFactor = DEFAULT_REPLICATION_FACTOR, zoneAwareness = false } = options
     const { id, zone = '' } = instance
     const link = this.#link
     const file = hasRandomId ? undefined : tokenStore?.record
     const record = (file && saved) ?? newRecord()
-    const seat = record.layout && seatOf(record.layout, id)
-    if (seat && seat.zone !== zone)
+    const seat = record.layout ? seatOf(record.layout, id) : undefined
+    if (seat && seat.zone !== zone && keepOnLeave && record.isKept && record.filled)
       throw new RingError(
         'OPTION_INVALID',
         `zone: ${shown(id)} has its keys in the zone ${shown(seat.zone)} of the ring ${link.key}. Join with that zone, and leave with keepEntry: false first`,
       )
     // The only instance of a ring has whatever is left of its data.
-    const isSole = Boolean(seat) && record.layout!.seats.length === 1
-    if (!(keepOnLeave && record.isKept) && !isSole) Object.assign(record, { filled: null, isUnplaced: false }) // mutant: empty-unless-kept
-    const previous = link.host.view().instance(id)
-    if (
-      keepOnLeave &&
-      !record.layout &&
-      !link.layout &&
-      previous?.tokens.length &&
-      handoverIn(previous.versions) === undefined
-    )
-      record.isUnplaced = true
+    const isSole = seat?.zone === zone && record.layout!.seats.length === 1
+    if (!(keepOnLeave && record.isKept) && !isSole) record.filled = null // mutant: empty-unless-kept
+    this.#assertHasHooks(id)
     record.isKept = keepOnLeave
-    const holder = new Holder(link, id, handover!, record, file, () => this.#holders.delete(id))
+    const earlierDrop = this.#drops.get(id)
+    const holder: Holder = new Holder(link, id, handover!, record, file, () => {
+      this.#holders.delete(id)
+      const dropped = Promise.all([earlierDrop, holder.dropped])
+      this.#drops.set(id, dropped)
+      void dropped.then(() => this.#drops.get(id) === dropped && this.#drops.delete(id))
+    })
     this.#holders.set(id, holder)
     holder.start()
     const forgetAfterMs = options.autoForgetSparesData ? undefined : options.autoForgetAfterMs
@@ -133,9 +148,39 @@ export class RingMoves {
       replicationFactor,
       zoneAwareness,
       zone,
-      canReturn: file !== undefined || keepOnLeave,
+      mayFound,
+      earlierDrop,
       forgetAfterMs: forgetAfterMs ?? FORGET_AFTER_TIMEOUTS * heartbeatTimeoutMs,
     })
+  }
+
+  /** Refuses a join before it has changed an entry, if the ring's data lies where its entries have put it. */
+  #assertHasHooks(id: string): void {
+    const { host, key } = this.#link
+    const without = host
+      .view()
+      .instances.filter(({ tokens, versions }) => tokens.length > 0 && handoverIn(versions) === undefined)
+    const other = without.find((entry) => entry.id !== id)
+    if (other) throw unsupported(key, other.id)
+    if (without.some(({ versions, state }) => isKept(versions, state === 'LEAVING')))
+      // mutant: no-upgrade-in-place
+      throw new RingError(
+        'MOVE_UNSUPPORTED',
+        `${shown(id)} has its data in the ring ${key} from a time without handover. ${SECOND_RING}`,
+      )
+  }
+
+  /** Resolves with whether an instance answers a request. */
+  async answers(id: string): Promise<boolean> {
+    return (await this.#link.greet(id)) !== undefined
+  }
+
+  problems(): RingProblem[] {
+    return this.#link.waits.problems()
+  }
+
+  close(): void {
+    this.#link.missed.close()
   }
 
   /** Moves the keys of a stopped instance to others. Resolves with whether it had any. */
@@ -158,7 +203,9 @@ export class RingMoves {
   async status(): Promise<MoveStatus> {
     const link = this.#link
     await link.refresh()
-    const [status, move] = [this.#knownStatus(), link.layout?.move]
+    const answers = await link.poll(link.placement?.seats.keys() ?? [])
+    const behind = [...answers].flatMap(([id, { isBehind }]) => (isBehind ? id : []))
+    const [status, move] = [this.#knownStatus(behind), link.layout?.move]
     if (!move) return status
     const progress = await link.callMember(move.driver, 'driving', { run: move.run }).catch(() => null)
     return { ...status, move: { ...status.move!, progress: progress ?? undefined } }
@@ -169,20 +216,26 @@ export class RingMoves {
     return this.#holders.size > 0 || this.#link.driving.size > 0 ? this.#knownStatus() : undefined
   }
 
-  #knownStatus(): MoveStatus {
+  #knownStatus(reported: readonly string[] = []): MoveStatus {
     const link = this.#link
-    const { move, seats = [] } = link.layout ?? {}
-    const isWaiting = (id: string): boolean => id !== move?.id && link.routeTo(id) !== undefined
+    const { move, seats = [], mostCopies = 0 } = link.layout ?? {}
+    const instances = move ? moversOf(move) : []
+    const isWaiting = (id: string): boolean => !instances.includes(id) && link.routeTo(id) !== undefined
     const entries = link.host.view().instances
     const empty = new Set(entries.filter(({ versions }) => handoverIn(versions) === NO_DATA).map(({ id }) => id))
     const unavailable = seats.filter(({ id, isLacking }) => isLacking || empty.has(id) || !link.routeTo(id))
+    const own = [...this.#holders].flatMap(([id, { isBehind }]) => (isBehind ? id : []))
+    const behind = new Set([...reported, ...own, ...link.missed.ids])
+    const count = link.placement?.copyCount ?? 0
     const status = {
       waiting: [...empty].filter(isWaiting),
-      unavailable: unavailable.map(({ id }) => id).filter((id) => move?.kind !== 'join' || id !== move.id),
+      unavailable: unavailable.map(({ id }) => id).filter((id) => move?.kind !== 'join' || !instances.includes(id)),
+      behind: seats.flatMap((seat) => (behind.has(seat.id) && !unavailable.includes(seat) ? seat.id : [])).sort(),
+      copies: { count, most: Math.max(count, mostCopies) },
     }
     if (!move) return status
     const progress = link.driving.get(move.run)
-    return { ...status, move: { kind: move.kind, instance: move.id, member: move.driver, progress } }
+    return { ...status, move: { kind: move.kind, instance: move.id, instances, member: move.driver, progress } }
   }
 
   /** Answers a request of `MOVES_REQUEST`. */

@@ -373,6 +373,12 @@ export interface JoinOptions {
    */
   // biome-ignore lint/suspicious/noExplicitAny: the program's hooks determine the type of an item
   readonly handover?: Handover<any> | undefined
+  /**
+   * With `handover`, whether this instance may start an empty ring if it finds none. With `keepOnLeave` and seeds, it
+   * must be true on one instance, and false on the others. Default: an instance without a disk may, once its seeds show
+   * that it knows all others.
+   */
+  readonly mayFound?: boolean | undefined
   /** How long the entry remains LEAVING after the hooks have run. Default 0. */
   readonly finalSleepMs?: number | undefined
   /**
@@ -404,6 +410,7 @@ const joinChecks: Checks<JoinOptions> = {
   state: oneOf('ACTIVE', 'JOINING', 'PENDING'),
   ...each(['observePeriodMs', 'finalSleepMs', 'joinAfterMs'], milliseconds),
   ...each(['signal', 'generator', 'onDrain', 'onLeaving', 'onFlush', 'keepOnLeave', 'lifecycler'], checkedLater),
+  mayFound: flag,
   skipsDelivery: internal(flag),
 }
 
@@ -421,6 +428,7 @@ export function checkJoinOptions(options: JoinOptions, instanceId: string): void
       'ring.join()',
       "with handover needs tokens, and takes no state and no lifecycler: 'classic'. It is ACTIVE once it has its data",
     )
+  if (options.mayFound !== undefined && !handover) throw invalidCall('ring.join()', 'takes mayFound only with handover')
   if (lifecycler === 'classic' && state !== 'ACTIVE')
     throw invalidCall('ring.join()', "takes no state with lifecycler: 'classic', which ends ACTIVE: remove one of them")
   if (lifecycler !== 'classic' && joinAfterMs)

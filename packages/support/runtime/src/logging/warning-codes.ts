@@ -449,6 +449,21 @@ export type WarningCode =
    */
   | 'HEARSAY_RING_MOVE_FAILED'
   /**
+   * A join, a leave or a removal in a ring with `handover` has long been waiting for an instance, an address or a hook.
+   * Fix: see the message, which names it.
+   */
+  | 'HEARSAY_RING_WAITING'
+  /**
+   * Instances that had their data in memory have ended, and were a quorum of the replicas of some keys. The ring goes
+   * on without the writes that only they had. Fix: restore those keys, and spread the instances over more machines.
+   */
+  | 'HEARSAY_RING_DATA_LOST'
+  /**
+   * For a minute, a ring with `handover` has had fewer copies of each key than before, because instances or a zone have
+   * left. Fix: add instances, in the missing zone if the ring has zones.
+   */
+  | 'HEARSAY_RING_FEW_COPIES'
+  /**
    * The file in which an instance with `handover` records what it has copied cannot be parsed. The instance copies its
    * keys again before it serves. Fix: check the disk.
    */

@@ -9,6 +9,8 @@ const BASE = 0x60
 const FLAGS = {
   /** Its store is saved in a `DataDir`. */
   savesStore: 0x01,
+  /** Its rings know moves of several instances, and copies that skip what their target has. */
+  movesTogether: 0x02,
   /** Its rings take the status of members in place of paused heartbeats. */
   impliesHeartbeats: 0x08,
 } as const
