@@ -2,8 +2,14 @@
 import { expect, it } from 'vitest'
 import { decodeMoveReport, encodeMoveReport } from '../src/api/move-reports.ts'
 
-const move = { kind: 'join', instance: 'd\n', member: 'd', progress: { items: 1, bytes: 2 } } as const
-const status = { move, waiting: ['e'], unavailable: [] }
+const move = {
+  kind: 'join',
+  instance: 'd\n',
+  instances: ['d\n', 'f'],
+  member: 'd',
+  progress: { items: 1, bytes: 2, share: 0.5 },
+} as const
+const status = { move, waiting: ['e'], unavailable: [], behind: ['a'], copies: { count: 2, most: 3 } }
 
 it('leaves out a ring whose status is too large, and keeps the others', () => {
   const report = encodeMoveReport([
@@ -13,7 +19,14 @@ it('leaves out a ring whose status is too large, and keeps the others', () => {
   expect([...decodeMoveReport(report)]).toEqual([['small', status]])
 })
 
-it.each([{ ring: 1 }, { waiting: 'e' }, { unavailable: [null] }, { move: {} }, { move: { ...move, progress: {} } }])(
-  'skips a line with %j',
-  (fault) => expect(decodeMoveReport(`{\n${JSON.stringify({ ring: 'a', ...status, ...fault })}`).size).toBe(0),
+it.each([
+  { ring: 1 },
+  { waiting: 'e' },
+  { unavailable: [null] },
+  { behind: 'a' },
+  { copies: {} },
+  { move: {} },
+  { move: { ...move, progress: {} } },
+])('skips a line with %j', (fault) =>
+  expect(decodeMoveReport(`{\n${JSON.stringify({ ring: 'a', ...status, ...fault })}`).size).toBe(0),
 )

@@ -14,6 +14,8 @@ const list = defineRequest<void, Item[]>('list')
 
 export interface StoreOptions {
   readonly keepOnLeave?: boolean
+  /** Default: true with `keepOnLeave`, so that any instance can start the ring. `null` leaves the option out. */
+  readonly mayFound?: boolean | null
   readonly signal?: AbortSignal
   readonly zone?: string
   readonly data?: Map<string, Item>
@@ -46,7 +48,18 @@ export class ReplicatedStore extends Cluster {
   }
 
   /** Starts a member that serves the requests. The caller must advance time meanwhile. */
-  async open(name: string, { zone, data = new Map(), keepOnLeave = false, hooks, signal, node }: StoreOptions = {}) {
+  async open(
+    name: string,
+    {
+      zone,
+      data = new Map(),
+      keepOnLeave = false,
+      mayFound = keepOnLeave || null,
+      hooks,
+      signal,
+      node,
+    }: StoreOptions = {},
+  ) {
     const member = await this.spawn(name, this.gateway, { ...(keepOnLeave && { dataDir: '/data' }), ...node })
     const merge = (item: Item) => void (item.version > (data.get(item.key)?.version ?? 0) && data.set(item.key, item))
     member.node.rpc(put).handle(merge)
@@ -62,7 +75,13 @@ export class ReplicatedStore extends Cluster {
       ...hooks,
     }
     const ring = member.node.ring(this.definition, { zone })
-    const join = () => ring.join({ tokens: 16, keepOnLeave, signal, ...(hooks !== null && { handover }) })
+    const join = () =>
+      ring.join({
+        tokens: 16,
+        keepOnLeave,
+        signal,
+        ...(hooks !== null && { handover, mayFound: mayFound ?? undefined }),
+      })
     return { ...member, name, data, ring, join }
   }
 

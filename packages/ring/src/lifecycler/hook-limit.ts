@@ -2,9 +2,7 @@
 import { detached, type Timers, whenAborted } from '@hearsay/runtime/internal'
 
 /** The time for each of `onDrain`, `onLeaving` and `onFlush`. */
-export const HOOK_LIMIT_MS = 5000
-/** The time for `handover.drop`, whose work grows with the data. */
-export const DROP_LIMIT_MS = 120_000
+const HOOK_LIMIT_MS = 5000
 
 export class HookLimit {
   readonly #timers: Timers
@@ -20,7 +18,7 @@ export class HookLimit {
   }
 
   /** Calls a hook. At the limit, aborts its signal and rejects. `outOfTime` aborts it too, and ends the limit. */
-  async run(limitMs: number, outOfTime: AbortSignal, hook: (signal: AbortSignal) => unknown): Promise<void> {
+  async run(outOfTime: AbortSignal, hook: (signal: AbortSignal) => unknown): Promise<void> {
     const { promise: expired, reject } = Promise.withResolvers<never>()
     const cut = new AbortController()
     const stops: (() => void)[] = []
@@ -28,10 +26,12 @@ export class HookLimit {
       for (const each of stops.splice(0)) each()
     }
     const expire = (): void => {
-      reject(new Error(`it took over ${limitMs / 1000} s at the end of "await using". Await leave() inside the block`))
+      reject(
+        new Error(`it took over ${HOOK_LIMIT_MS / 1000} s at the end of "await using". Await leave() inside the block`),
+      )
       detached(() => cut.abort())
     }
-    const arm = (): void => void stops.push(this.#timers.arm(limitMs, expire, true))
+    const arm = (): void => void stops.push(this.#timers.arm(HOOK_LIMIT_MS, expire, true))
     if (!outOfTime.aborted) {
       stops.push(whenAborted(outOfTime, stop), whenAborted(this.#started.signal, arm))
       if (this.#started.signal.aborted) arm()

@@ -37,7 +37,7 @@ import { ClassicLifecycler } from './classic-lifecycler.ts'
 import { defaultIdConflict } from './default-id.ts'
 import { driveLifecycler, joinAdvice } from './driver.ts'
 import { Forgetter } from './forgetter.ts'
-import { DROP_LIMIT_MS, HOOK_LIMIT_MS, HookLimit } from './hook-limit.ts'
+import { HookLimit } from './hook-limit.ts'
 import { BasicLifecycler, type Lifecycler, type LifecyclerEffect, type LifecyclerInput } from './lifecycler.ts'
 import {
   atMostTokens,
@@ -327,8 +327,7 @@ export class Registration {
       throw this.#ended ?? failure
     }
     this.#isLeaving = true
-    const drop = () => moves.dropSurplus().catch((error: RingError) => (this.#hookFailure ??= error))
-    await this.hookLimit.run(DROP_LIMIT_MS, this.#outOfTime.signal, drop).catch((error) => this.#failed('drop', error))
+    await moves.dropSurplus().catch((error: RingError) => (this.#hookFailure ??= error))
     if (!isKept) await moves.stop()
     await this.#leave(moves.isSeated)
     if (failure) throw failure
@@ -369,7 +368,7 @@ export class Registration {
       else whenAborted(signal, () => resolve(false))
     })
     try {
-      return await Promise.race([this.hookLimit.run(HOOK_LIMIT_MS, signal, hook).then(() => true), outOfTime])
+      return await Promise.race([this.hookLimit.run(signal, hook).then(() => true), outOfTime])
     } catch (error) {
       if (name === 'onLeaving' && this.#join.onFlush && !signal.aborted)
         this.#warn('onLeaving failed', { error: stringOf(error), code: 'HEARSAY_LEAVING_HOOK_FAILED' })
@@ -378,7 +377,7 @@ export class Registration {
     }
   }
 
-  #failed(hook: HookName | 'drop', cause: unknown): void {
+  #failed(hook: HookName, cause: unknown): void {
     const { instance, key } = this.#options
     const message = `${instance.id} left ${key}, but ${hook} failed: ${stringOf(cause)}`
     this.#hookFailure ??= new RingError('HOOK_FAILED', message, { cause })

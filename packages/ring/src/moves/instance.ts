@@ -310,7 +310,8 @@ export class MovingInstance {
       return 'no instance has founded the ring, and this one has mayFound: false. Start the one that may, or one that has data' // mutant: disk-needs-leave
     // A volume that is attached late is in no list.
     const mustAsk = mayFound === undefined && holder.record.isKept && host.hasSeeds()
-    if (mustAsk && host.isUnjoined()) return `its member has not reached a seed. Check the seeds. For a first start, ${NAME_FOUNDER}`
+    if (mustAsk && host.isUnjoined())
+      return `its member has not reached a seed. Check the seeds. For a first start, ${NAME_FOUNDER}`
     const doubt = mayFound || mustAsk ? undefined : doubtOfSeeds(link)
     if (doubt !== undefined) return doubt // mutant: no-second-founding
     const ended = host

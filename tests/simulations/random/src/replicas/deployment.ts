@@ -241,6 +241,7 @@ export class Deployment {
     if (role === 'instance') {
       const store = new Store(scene, process, volume)
       const options = { tokens, keepOnLeave: isKept }
+      const founding = isKept && { mayFound: /-0$/.test(id) }
       const loadsLate = !hasHandover && (whileJoining !== undefined || (volume.data.size > 0 && scene.chance(0.5)))
       store.isLoading = loadsLate
       store.serve(member)
@@ -250,7 +251,7 @@ export class Deployment {
         await new Promise<void>((resolve) => process.options.system.arm(MAX_LOAD_MS * scene.random(), resolve))
         store.isLoading = false
         await ring.setState('ACTIVE')
-      } else await ring.join({ ...options, ...(hasHandover && { handover: store.handover }) })
+      } else await ring.join({ ...options, ...(hasHandover && { handover: store.handover, ...founding }) })
     }
     running.ring = ring
   }
