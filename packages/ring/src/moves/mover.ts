@@ -1,5 +1,5 @@
 /** Runs one move: takes the turn, has the data copied, stops the replaced replicas, and commits. */
-import { codeOf, shown } from '@hearsay/runtime/internal'
+import { shown } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { handoverIn } from '../instances/marks.ts'
 import {
@@ -17,6 +17,7 @@ import { Placement, quorumOf, rangesOfGroups } from './placement.ts'
 import { copiesOf, missingSources, missingTargets } from './plan.ts'
 import type { Progress } from './protocol.ts'
 import { seal } from './sealing.ts'
+import { Blocked, superviseCopies } from './supervision.ts'
 import { Turn } from './turn.ts'
 import { decide } from './votes.ts'
 import { named } from './waits.ts'
@@ -47,16 +48,6 @@ export interface MoveRequest {
   /** How long it waits for instances that it lacks. Default: `stallMs`. */
   readonly blockedMs?: number | undefined
   readonly signal?: AbortSignal | undefined
-}
-
-/** The move cannot go on without these instances. */
-class Blocked extends Error {
-  readonly missing: readonly string[]
-
-  constructor(missing: readonly string[]) {
-    super()
-    this.missing = [...new Set(missing)].sort()
-  }
 }
 
 /**
@@ -290,65 +281,16 @@ class Mover {
     await this.#decide(layout, { kind: 'commit', absent, mostCopies, stamp: this.#commit.stamp })
   }
 
-  /** Resolves with the instances that should have copied keys, and are stopped or empty. They refill later. */
-  async #copy(placement: Placement): Promise<string[]> {
-    const absent: string[] = []
-    const progress = new Map<string, Progress>()
-    for (;;) {
-      const copies = copiesOf(placement, absent)
-      const isPresent = (id: string): boolean => !absent.includes(id)
-      const missing = missingTargets(placement, absent)
-      if (missing.length > 0 && !this.move.acceptsLoss) throw new Blocked(missing)
-      const targets = [...new Set(copies.map(({ target }) => target))].filter(isPresent)
-      for (const id of targets) progress.getOrInsert(id, { items: 0, bytes: 0 })
-      const results = await Promise.all(targets.map((id) => this.#pull(placement.layout, id, [...absent], progress)))
-      if (results.every(Boolean)) return absent
-      absent.push(...targets.filter((_, at) => !results[at]))
-      if (this.#request.seat) throw new Blocked(absent)
-    }
-  }
-
-  /** Resolves with true when an instance has made its copies, and with false if it cannot. */
-  async #pull(layout: Layout, id: string, absent: string[], progress: Map<string, Progress>): Promise<boolean> {
+  #copy(placement: Placement): Promise<string[]> {
     const link = this.#link
-    for (;;) {
-      if (link.layout !== layout || !link.driving.has(this.move.run)) throw new Outdated()
-      this.#assertMayGoOn()
-      // Such a member refuses the layout, so its calls would fail until the move ends.
-      if (layout.move!.companions && !link.host.knowsCompanions()) throw new Blocked([])
-      const status = await link.call(id, 'pull', { absent }, layout).catch((error: unknown) => {
-        if (error instanceof Outdated) throw error
-        // One that cannot save its record refills later, like one that is stopped.
-        return codeOf(error) === 'INSTANCE_UNREACHABLE' || codeOf(error) === 'HANDLER_FAILED' ? 'stopped' : 'silent'
-      })
-      if (status === 'stopped') return false
-      if (status === 'silent') {
-        await link.pause(POLL_MS, this.#request.signal)
-        continue
-      }
-      if (status.isInHook || status.bytes > (progress.get(id)?.bytes ?? 0)) this.#progressAtMs = link.host.system.now()
-      progress.set(id, status.outcome === 'done' ? { ...status, share: 1 } : status)
-      const sum = (name: keyof Progress): number =>
-        [...progress.values()].reduce((all, each) => all + (each[name] ?? 0), 0)
-      const total = { items: sum('items'), bytes: sum('bytes'), share: sum('share') / progress.size }
-      if (link.driving.has(this.move.run)) link.driving.set(this.move.run, total)
-      // A companion gets its error from a move of its own.
-      const isCompanion = this.move.kind === 'join' && id !== this.move.id
-      if (status.stalled?.instance === id && (isCompanion || this.#canDoWithout(layout, [...absent, id]))) return false // mutant: stalled-target
-      if (status.stalled)
-        this.#noteWait(
-          `the hook handover.${status.stalled.hook} of ${status.stalled.instance} has not returned`,
-          STALL_REPORT_MS,
-        )
-      if (status.outcome === 'blocked') throw new Blocked(status.missing)
-      if (status.outcome === 'failed' && isCompanion) return false
-      if (status.outcome === 'failed') throw this.#error('MOVE_FAILED', `${status.reason}. Fix the hook, and try again`)
-      if (status.outcome !== 'running') return status.outcome === 'done'
-    }
-  }
-
-  #canDoWithout(layout: Layout, absent: readonly string[]): boolean {
-    return this.move.kind === 'leave' && missingTargets(Placement.of(layout), absent).length === 0
+    return superviseCopies(link, placement, {
+      signal: this.#request.signal,
+      assertMayGoOn: () => this.#assertMayGoOn(),
+      onProgress: () => (this.#progressAtMs = link.host.system.now()),
+      onStall: ({ hook, instance }) =>
+        this.#noteWait(`the hook handover.${hook} of ${instance} has not returned`, STALL_REPORT_MS),
+      failure: (reason) => this.#error('MOVE_FAILED', `${reason}. Fix the hook, and try again`),
+    })
   }
 
   async #seal(placement: Placement): Promise<void> {

@@ -143,7 +143,8 @@ describe('a move succeeds', () => {
       },
     }
     const { cluster, stores, sleep } = await filled(FOUR, (name) => (name === 'a' ? { data, hooks } : {}), 2000)
-    await cluster.finish(stores[0].ring.leave())
+    // It reads for one successor at a time.
+    await cluster.finish(stores[0].ring.leave(), 1.1 * 50 * data.size)
     expect(await cluster.staleKeys()).toEqual([])
   })
 

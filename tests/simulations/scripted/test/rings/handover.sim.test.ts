@@ -134,11 +134,16 @@ describe('a hook that throws', () => {
 
   it('fails the leave, and the instance goes on serving its data', async () => {
     const { cluster, stores, expectIntact } = await filled(THREE)
-    const [broken] = await cluster.add(['d'], () => ({ hooks: { read: fail } }))
-    const failure = { code: 'MOVE_FAILED', message: expect.stringContaining('handover.read of d failed') }
-    await expect(cluster.finish(broken!.ring.leave())).rejects.toMatchObject(failure)
-    await expectIntact([...stores, broken!])
-    expect(broken!.ring.isJoined).toBe(true)
+    const data = new Map<string, Item>()
+    let isBroken = false
+    const write = (items: Item[]) => (isBroken ? fail() : items.map((item) => data.set(item.key, item)))
+    const [successor] = await cluster.add(['d'], () => ({ data, hooks: { write } }))
+    isBroken = true
+    const failure = { code: 'MOVE_FAILED', message: expect.stringContaining('handover.write of d failed') }
+    await expect(cluster.finish(stores[0].ring.leave())).rejects.toMatchObject(failure)
+    expect(await cluster.staleKeys()).toEqual([])
+    expect(stores[0].ring.isJoined).toBe(true)
+    await expectIntact([...stores, successor!])
   })
 })
 
@@ -188,23 +193,21 @@ describe('a slow move', () => {
 })
 
 describe('a ring whose instances had no hooks', () => {
-  it('gets them in a deploy, after which its keys are on their replicas', async () => {
-    const cluster = await ReplicatedStore.create()
-    const without = () => ({ keepOnLeave: true, hooks: null })
-    const stores = await cluster.add(THREE, without)
+  it.each([['a'], THREE])('refuses them in place, and keeps every entry: %s', async (...names) => {
+    const cluster = await ReplicatedStore.create({ replicationFactor: names.length })
+    const stores = await cluster.add(names, () => ({ keepOnLeave: true, hooks: null }))
     await cluster.wait(1000)
     await cluster.fill()
-    stores.push(...(await cluster.add(['d', 'e'], without)))
+    const { data, node } = stores[0]!
+    await cluster.finish(node.leave())
+    const restarted = await cluster.finish(cluster.open('a', { data, keepOnLeave: true }))
+    const refusal = { code: 'MOVE_UNSUPPORTED', message: expect.stringContaining('a ring with another key') }
+    await expect(cluster.finish(restarted.join())).rejects.toMatchObject(refusal)
+    await cluster.finish(restarted.node.leave())
+    expect(cluster.ring.instances().map(({ id }) => id)).toEqual(names)
+    await cluster.add(['a'], () => ({ data, keepOnLeave: true, hooks: null }))
     await cluster.wait(1000)
-    expect(cluster.misplacedKeys(stores)).not.toEqual([])
-    for (const [at, { name, data, node, process }] of stores.entries()) {
-      if (at === 1) await expect(cluster.add(['f'])).rejects.toMatchObject({ code: 'MOVE_UNSUPPORTED' })
-      await cluster.finish(node.leave())
-      process.crash()
-      stores[at] = await cluster.finish(cluster.join(name, { data, keepOnLeave: true }))
-    }
-    await cluster.wait(5000)
-    expect([await cluster.staleKeys(), cluster.misplacedKeys(stores)]).toEqual([[], []])
+    expect(await cluster.staleKeys()).toEqual([])
   })
 })
 

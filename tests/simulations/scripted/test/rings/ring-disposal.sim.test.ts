@@ -108,9 +108,10 @@ it.each([0, 8000])('disposing of a ring with handover finishes a move of %i ms, 
 it.each(['onDrain', 'drop'])('disposing of a ring with handover moves its data although %s hangs', async (hook) => {
   const { cluster, a, kept, faults, dispose } = await withHandover(hook === 'onDrain' ? { onDrain: hang } : {})
   if (hook === 'drop') faults.beforeDrop = hang
-  await expect(dispose()).rejects.toMatchObject({ code: 'HOOK_FAILED' })
+  const outcome = await dispose().catch(({ code }) => code)
   await cluster.wait(50)
   expect([kept.size, states(a, 'data')]).toEqual([100, ['a ACTIVE']])
+  expect(outcome).toBe(hook === 'drop' ? undefined : 'HOOK_FAILED')
 })
 
 it('an instance whose data cannot be moved rejects its disposal, and goes on running', async () => {
