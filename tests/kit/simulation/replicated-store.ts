@@ -62,7 +62,7 @@ export class ReplicatedStore extends Cluster {
   ) {
     const member = await this.spawn(name, this.gateway, { ...(keepOnLeave && { dataDir: '/data' }), ...node })
     const merge = (item: Item) => void (item.version > (data.get(item.key)?.version ?? 0) && data.set(item.key, item))
-    member.node.rpc(put).handle(merge)
+    const stopPuts = member.node.rpc(put).handle(merge)
     member.node.rpc(putAll).handle((items) => items.forEach(merge))
     member.node.rpc(get).handle((key) => data.get(key)?.version ?? 0)
     member.node.rpc(list).handle(() => [...data.values()])
@@ -82,7 +82,7 @@ export class ReplicatedStore extends Cluster {
         signal,
         ...(hooks !== null && { handover, mayFound: mayFound ?? undefined }),
       })
-    return { ...member, name, data, ring, join }
+    return { ...member, name, data, ring, join, stopPuts }
   }
 
   async join(name: string, options?: StoreOptions): Promise<Store> {

@@ -25,7 +25,7 @@ export class Absences {
     const absent = new Set(ids.filter((id) => link.routeTo(id) === undefined))
     const returned = ids.filter((id) => this.#absent.has(id) && !absent.has(id))
     if (this.#wasCutOff && returned.length > 0) this.#holder.repair.add(KeyRanges.all)
-    else for (const id of returned) link.missed.note(id) // mutant: absence-repairs
+    for (const id of this.#wasCutOff ? [] : returned) link.missed.note(id) // mutant: absence-repairs
     this.#wasCutOff = absent.size > 0 && (this.#wasCutOff || 2 * absent.size > ids.length)
     this.#absent = absent
   }

@@ -42,7 +42,7 @@ export class Endings {
   hasEnded(entry: InstanceView): boolean {
     const { host } = this.#link
     const { id, versions, memberMark } = entry
-    if (isKept(versions, false) || this.#link.routeTo(id) !== undefined) return false // mutant: disks-never-end
+    if (isKept(versions, false) || this.#link.routeTo(id) !== undefined) return false
     if (host.hasLeft(entry)) this.#left.set(id, memberMark)
     if (this.#left.has(id) && this.#left.get(id) === memberMark) return true
     if (entry.state === 'LEAVING' && handoverIn(versions) === NO_DATA) return true

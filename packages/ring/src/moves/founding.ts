@@ -51,8 +51,8 @@ export function doubtOfSeeds({ host, endings: { lists } }: RingLink): string | u
   if (lists === undefined) return 'DNS has not answered for its seeds. Check the DNS server'
   if (lists.length > 0 && lists.every(({ addresses }) => addresses.length === 0))
     return `its seed ${lists[0]!.seed} lists no address. In Kubernetes, set publishNotReadyAddresses: true in the Service. ${remedy}`
+  // mutant: list-has-joined
   if (unjoined.length > 0)
-    // mutant: list-has-joined
     return `its seeds list addresses that have not joined its cluster (${named(unjoined)}). Check the network, the label and the encryption keys. ${remedy}`
   return host.isUnjoined()
     ? 'its member has not reached a seed. Check the seeds, the label and the encryption keys'

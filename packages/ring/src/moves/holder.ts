@@ -101,6 +101,8 @@ export class Holder implements Target {
     this.#unsubscribe = link.onChange(() => this.#layoutChanged())
     this.#layoutChanged()
     if (this.hasData) this.repair.add(KeyRanges.all) // mutant: restart-repairs
+    // An earlier join may have left items.
+    if (!this.hasData) this.stored = KeyRanges.all
   }
 
   get seat(): Seat | undefined {
@@ -289,6 +291,7 @@ export class Holder implements Target {
     if (this.#isFilling) {
       this.record.filled = { lineage: layout.lineage, since: this.seat!.since }
       this.isChecked = true
+      this.stored = KeyRanges.ofBounds(this.record.held)
     }
     this.hasServed = true
     return outcome

@@ -158,7 +158,7 @@ export class MovingInstance {
    * Rejects with {@link RingError} HOOK_FAILED.
    */
   async dropSurplus(): Promise<void> {
-    if (await new TimeLimit(this.#link.host.system, STALLED_HOOK_MS).allows(this.holder.dropSurplus())) return // mutant: leave-outlasts-drop
+    if (await new TimeLimit(this.#link.host.system, STALLED_HOOK_MS).allows(this.holder.dropSurplus())) return
     this.#noteSlowDrop(0)
   }
 
@@ -247,10 +247,11 @@ export class MovingInstance {
         `the ring ${link.key} has replicationFactor ${replicationFactor} and zoneAwareness ${zoneAwareness}. Share one defineRing() between all programs, and change its settings through a second ring`,
       )
     const kind = this.#kindAfterAbort()
+    // mutant: new-zone
     if (kind === 'refill' && holder.seat!.zone !== settings.zone && link.layout!.seats.length > 1) {
       // Its keys would have two copies in one zone.
       const isNeeded = (): boolean => holder.seat !== undefined && !holder.hasData
-      return void (await runMove(link, { kind: 'leave', id: holder.id, isNeeded, stallMs: JOIN_STALL_MS, signal })) // mutant: new-zone
+      return void (await runMove(link, { kind: 'leave', id: holder.id, isNeeded, stallMs: JOIN_STALL_MS, signal }))
     }
     const seat = { ...(kind === 'refill' ? holder.seat! : this.#ownSeat()), member: link.host.name }
     if (seat.tokens.length === 0) return
@@ -306,8 +307,9 @@ export class MovingInstance {
     const stopped = obstacles.filter((id) => link.routeTo(id) === undefined)
     if (endings.isPending) return PENDING_ENDINGS
     if (obstacles.length > 0) return stopped.length > 0 ? stoppedInstances(stopped) : undefined
+    // mutant: may-not-found
     if (mayFound === false)
-      return 'no instance has founded the ring, and this one has mayFound: false. Start the one that may, or one that has data' // mutant: disk-needs-leave
+      return 'no instance has founded the ring, and this one has mayFound: false. Start the one that may, or one that has data'
     // A volume that is attached late is in no list.
     const mustAsk = mayFound === undefined && holder.record.isKept && host.hasSeeds()
     if (mustAsk && host.isUnjoined())

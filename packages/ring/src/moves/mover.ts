@@ -26,6 +26,8 @@ import { named } from './waits.ts'
 const POLL_MS = 250
 /** Pause after a turn that was given up for lack of sources, in which other moves can take theirs. */
 const BLOCKED_PAUSE_MS = 1000
+/** The pauses of a blocked move grow up to this, because each attempt asks every instance. */
+const MAX_BLOCKED_PAUSE_MS = 3000
 /** How long a hook that has already stalled holds up a move before that is reported. */
 const STALL_REPORT_MS = 10_000
 /** How long a finished move waits for the other instances to drop what they have lost. */
@@ -152,11 +154,13 @@ class Mover {
         if (isOwn) await this.abort(layout)
         if (this.turn.dismissCompanions(error.missing) || (await this.#acceptsEndings(error.missing))) continue
         const reason = await reasonOfBlock(link, error.missing)
-        this.#blocked = { sinceMs: this.#blocked?.sinceMs ?? link.host.system.now(), reason }
+        const sinceMs = this.#blocked?.sinceMs ?? link.host.system.now()
+        this.#blocked = { sinceMs, reason }
         this.turn.wasBlocked = true
         this.#noteWait(reason)
         if (link.layout === layout || isOwn) this.#assertMayGoOn()
-        await link.pause(isOwn ? BLOCKED_PAUSE_MS : POLL_MS, signal)
+        const pauseMs = Math.min((link.host.system.now() - sinceMs) / 4, MAX_BLOCKED_PAUSE_MS)
+        await link.pause(Math.max(pauseMs, isOwn ? BLOCKED_PAUSE_MS : POLL_MS), signal)
         // Those that are missing may have left since.
         await link.refresh()
       }
@@ -208,7 +212,7 @@ class Mover {
             ...alone,
             move: { ...this.move, companions: companions.map(({ id, run }) => ({ id, run })) },
             companions: companions.flatMap((each) => (each.seat ? placed(each.seat) : [])),
-            stamp: alone.stamp + WITH_COMPANIONS, // mutant: older-refuses
+            stamp: alone.stamp + WITH_COMPANIONS,
           }
     const placement = Placement.of(checkedLayout(afterStep(layout, step)))
     const copies = copiesOf(placement)
@@ -238,7 +242,7 @@ class Mover {
   async #acceptsEndings(missing: readonly string[]): Promise<boolean> {
     if (this.move.acceptsLoss) return false
     const gone = await this.#link.endings.gone()
-    if (gone.length === 0 || !missing.every((id) => gone.includes(id))) return false // mutant: only-ended-given-up
+    if (gone.length === 0 || !missing.every((id) => gone.includes(id))) return false
     this.#gone = gone
     this.move = { ...this.move, acceptsLoss: true }
     return true

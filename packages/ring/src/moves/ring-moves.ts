@@ -162,8 +162,8 @@ export class RingMoves {
       .instances.filter(({ tokens, versions }) => tokens.length > 0 && handoverIn(versions) === undefined)
     const other = without.find((entry) => entry.id !== id)
     if (other) throw unsupported(key, other.id)
+    // mutant: no-upgrade-in-place
     if (without.some(({ versions, state }) => isKept(versions, state === 'LEAVING')))
-      // mutant: no-upgrade-in-place
       throw new RingError(
         'MOVE_UNSUPPORTED',
         `${shown(id)} has its data in the ring ${key} from a time without handover. ${SECOND_RING}`,
