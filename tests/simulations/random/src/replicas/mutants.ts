@@ -316,6 +316,6 @@ export const ringMutants: readonly TestedMutant[] = [
     at: 'no-upgrade-in-place',
     change: condition(false),
     file: STORIES,
-    title: 'refuses them in place, and keeps every entry: a',
+    title: 'refuses them on its only instance',
   },
 ]

@@ -78,9 +78,9 @@ it('a write that nobody has reported is repaired within a day', async () => {
 })
 
 it.each([
-  ['has been told', 2500],
-  ['has not been told', 0],
-])('the successor of a replica that %s of its misses gets those writes', async (_, delayMs) => {
+  ['the successor of a replica that has been told of its misses gets those writes', 2500],
+  ['the successor of a replica that has not been told of its misses gets those writes', 0],
+])('%s', async (_, delayMs) => {
   const { cluster, stores, lackedBy, write } = await filled(undefined, [...THREE, 'd'])
   failWrites(stores[0])
   await write(200)

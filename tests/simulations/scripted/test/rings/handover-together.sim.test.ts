@@ -167,9 +167,9 @@ describe('instances that wait', () => {
 
 describe('a move does without', () => {
   it.each([
-    ['throws', () => Promise.reject(new Error('corrupt page'))],
-    ['hangs', hang],
-  ])('a source whose `read` %s', async (_, fault) => {
+    ['a source whose `read` throws', () => Promise.reject(new Error('corrupt page'))],
+    ['a source whose `read` hangs', hang],
+  ])('%s', async (_, fault) => {
     const { cluster, stores, before, options, within } = await filled(4)
     before.set('a read', fault)
     expect(await within(15_000, cluster.join('e', options('e')))).toBe('done')

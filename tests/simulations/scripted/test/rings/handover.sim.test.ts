@@ -193,7 +193,10 @@ describe('a slow move', () => {
 })
 
 describe('a ring whose instances had no hooks', () => {
-  it.each([['a'], THREE])('refuses them in place, and keeps every entry: %s', async (...names) => {
+  it.each([
+    ['refuses them in place, and keeps every entry', THREE],
+    ['refuses them on its only instance', ['a']],
+  ])('%s', async (_, names) => {
     const cluster = await ReplicatedStore.create({ replicationFactor: names.length })
     const stores = await cluster.add(names, () => ({ keepOnLeave: true, hooks: null }))
     await cluster.wait(1000)
