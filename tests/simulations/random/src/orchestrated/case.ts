@@ -51,6 +51,8 @@ export interface OrchestratedCase {
   readonly hasHooks: boolean
   /** Whether members have the name of their pod, which a restarted container keeps, or the default. */
   readonly hasPodNames: boolean
+  /** Whether a member that only calls the ring runs beside it, and so outlasts all its instances. */
+  readonly hasCaller: boolean
   readonly zoneCount: number
   readonly podsPerMachine: number
   readonly publishesNotReady: boolean
@@ -88,6 +90,7 @@ export function drawCase(seed: number): OrchestratedCase {
     isOnDisk,
     hasHooks: true,
     hasPodNames: controller !== 'Deployment' || random() < 0.3,
+    hasCaller: random() < 0.3,
     zoneCount: random() < 0.3 ? Math.max(3, replicationFactor) : 0,
     podsPerMachine: pick(random, [1, 1, 1, 2]),
     publishesNotReady: random() < 0.8,

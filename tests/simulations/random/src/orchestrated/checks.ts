@@ -97,9 +97,9 @@ export async function checkNoWaitIsListed(scene: Scene): Promise<void> {
 }
 
 /** Describes a view of the ring that does not have exactly the running instances. */
-export function wrongInstances({ serving }: Scene): string | undefined {
+export function wrongInstances({ serving, callers }: Scene): string | undefined {
   const expected = String(serving.map(({ id }) => `${id} ACTIVE`).sort())
-  for (const { ring, pod } of serving) {
+  for (const { ring, pod } of callers) {
     const entries = ring!.instances().map(({ id, state }) => `${id} ${state}`)
     if (String(entries.sort()) !== expected) return `the ring of ${pod.name} has ${entries}, and not ${expected}`
   }

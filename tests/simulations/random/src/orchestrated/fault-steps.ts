@@ -191,7 +191,7 @@ export const faultSteps = {
     isPossible: ({ case: each, size }) => each.controller === 'Deployment' || size > 1,
     async run(scene) {
       const { controller, ledger } = scene
-      const old = new Set<Pod>(controller.pods)
+      const old = new Set<Pod>(scene.platform.pods)
       const untilMs = scene.world.now + scene.between(45_000, 90_000)
       // On disk, a new pod has its data and becomes ready, so the deploy goes on across the partition.
       ledger.allow({ failedJoins: true, failedCalls: scene.case.isOnDisk, advice: true, warnings: WHILE_UNREACHABLE })
@@ -223,8 +223,8 @@ export const faultSteps = {
       await scene.sleep(durationMs)
       heal()
       const seesAll = ({ node }: Instance): boolean =>
-        scene.serving.every(({ id }) => node!.member(id)?.status === 'alive')
-      await scene.until(() => scene.serving.every(seesAll), VERDICT_MS)
+        scene.callers.every(({ id }) => node!.member(id)?.status === 'alive')
+      await scene.until(() => scene.callers.every(seesAll), VERDICT_MS)
       await settle(scene)
     },
   },
@@ -300,7 +300,7 @@ export const faultSteps = {
       const before = keysOf()
       ledger.allow({ failedJoins: true })
       scene.onStart = (instance) => void tried.push(instance)
-      controller.deploy(scene.template(true))
+      controller.deploy(scene.template('instance'))
       const hasJoined = (): boolean => tried.some(({ state }) => state === 'serving')
       await scene.until(() => hasJoined() || tried.filter(({ state }) => state === 'ended').length >= 2, FORGET_MS)
       if (hasJoined()) ledger.violate('refuses-hooks', 'an instance with hooks has joined a ring without them')

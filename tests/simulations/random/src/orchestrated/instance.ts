@@ -5,7 +5,7 @@ import { ordinalOf } from '@hearsay/test-kit/simulation/orchestrator/stateful-se
 import { Volume } from '../replicas/volume.ts'
 import { withFixedHostName } from '../routine/host-name.ts'
 import { type Copy, textOf } from './ledger.ts'
-import type { Scene } from './scene.ts'
+import type { Role, Scene } from './scene.ts'
 import { Storage } from './storage.ts'
 
 export const put = defineRequest<{ readonly key: string; readonly id: number }>('put')
@@ -29,17 +29,17 @@ export class Instance {
   readonly container: Container
   readonly copy: Copy
   readonly storage: Storage
-  readonly hasHooks: boolean
+  readonly role: Role
   readonly warnings = new Set<string>()
   readonly #scene: Scene
 
-  constructor(scene: Scene, container: Container, hasHooks: boolean) {
+  constructor(scene: Scene, container: Container, role: Role) {
     const { pod } = container
     const volume = new Volume(pod.volume?.name ?? `${pod.name}@${Math.round(scene.world.now / 1000)}s`, pod.name)
     this.#scene = scene
     this.container = container
     this.pod = pod
-    this.hasHooks = hasHooks
+    this.role = role
     this.copy = (pod.volume && scene.volumes.get(pod.volume)) ?? { volume, isJoined: false, dropping: new Set() }
     this.storage = new Storage(scene, container.process, this.copy)
   }
@@ -55,11 +55,13 @@ export class Instance {
   /** Runs the program. It exits if it cannot start or join, and Kubernetes starts it again. */
   run(): void {
     const scene = this.#scene
-    if (this.pod.volume) scene.volumes.set(this.pod.volume, this.copy)
-    scene.ledger.copies.add(this.copy)
-    scene.instances.add(this)
-    this.container.onEnd = (ending) => this.#onEnd(ending)
-    scene.onStart(this)
+    if (this.role !== 'caller') {
+      if (this.pod.volume) scene.volumes.set(this.pod.volume, this.copy)
+      scene.ledger.copies.add(this.copy)
+      scene.instances.add(this)
+      this.container.onEnd = (ending) => this.#onEnd(ending)
+      scene.onStart(this)
+    }
     this.#start().catch((error: unknown) => {
       // A leave ends a join that is still running.
       if (this.state === 'leaving' || this.state === 'ended') return
@@ -77,19 +79,26 @@ export class Instance {
         ...container.process.options,
         name: hasPodNames ? pod.name : undefined,
         join: [scene.service.seed],
-        dataDir: isOnDisk ? '/volume/hearsay' : undefined,
+        dataDir: pod.volume ? '/volume/hearsay' : undefined,
         logger: this.#logger(),
       }),
     )
     this.node = node
     if (!hasPodNames) scene.ledger.trace(`${pod.name} is named ${node.name}`)
-    node.rpc(put).handle(({ key, id }) => storage.put(key, id))
-    node.rpc(get).handle((key) => storage.get(key))
+
     const ring = node.ring(defineRing('store', { replicationFactor, zoneAwareness: zoneCount > 0 }), { zone: pod.zone })
     this.ring = ring
+    if (this.role === 'caller') {
+      this.state = 'serving'
+      container.isReady = true
+      scene.caller = this
+      return
+    }
+    node.rpc(put).handle(({ key, id }) => storage.put(key, id))
+    node.rpc(get).handle((key) => storage.get(key))
     container.onSigterm = () => void this.#leave(node, ring)
     this.#enter('joining')
-    const options = { tokens, keepOnLeave: isOnDisk, ...(this.hasHooks && { handover: storage.handover }) }
+    const options = { tokens, keepOnLeave: isOnDisk, ...(this.role === 'instance' && { handover: storage.handover }) }
     const mayFound = this.#mayFound()
     await ring.join({ ...options, ...(mayFound !== undefined && { mayFound }) }).catch((error: unknown) => {
       const isUnknown = scene.mode.commit && mayFound !== undefined && /^OPTION_INVALID.*mayFound/s.test(textOf(error))
@@ -106,7 +115,7 @@ export class Instance {
   /** Without `publishNotReadyAddresses`, an operator lets one pod found a ring in memory, while there is none. */
   #mayFound(): boolean | undefined {
     const { case: each, controller, instances } = this.#scene
-    if (!this.hasHooks) return undefined
+    if (this.role !== 'instance') return undefined
     if (each.isOnDisk) return this.pod.name === 'store-0'
     if (each.publishesNotReady) return undefined
     return (this.pod === controller.pods[0] && !instances.values().some(({ copy }) => copy.isJoined)) || undefined
@@ -190,6 +199,7 @@ export class Instance {
     if (code === 'HEARSAY_RING_WAITING') return scene.instances.values().some(hasWaited)
     if (code === 'HEARSAY_RING_FEW_COPIES') return scene.copiesOn() < scene.peakCopies
     if (code === 'HEARSAY_RING_DATA_LOST') return scene.ledger.allows('loss')
+    if (code === 'HEARSAY_MEMBER_FLAPPING') return scene.ledger.allows('failedJoins')
     return code === 'HEARSAY_LEAVE_CUT_SHORT' && this.callCount > 0
   }
 }

@@ -24,7 +24,8 @@ export function allowRestarts(scene: Scene): void {
   const { ledger, case: each } = scene
   // Two copies have no quorum without one of them.
   if (each.isOnDisk && scene.copiesOn() < 3) ledger.allow({ failedCalls: true })
-  if (!each.isOnDisk && each.controller !== 'Deployment' && scene.size === 1) ledger.allow({ loss: true })
+  if (!each.isOnDisk && each.controller !== 'Deployment' && scene.size === 1)
+    ledger.allow({ loss: true, failedCalls: true })
 }
 
 export const routineSteps = {

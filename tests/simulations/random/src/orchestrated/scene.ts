@@ -14,12 +14,15 @@ import type { Instance } from './instance.ts'
 import { type Copy, Ledger } from './ledger.ts'
 
 const POLL_MS = 250
+const START_MS = 60_000
 
 export interface Mode {
   readonly verbose?: boolean | undefined
   /** Set if the packages are those of a commit, which may not have the option `mayFound`. */
   readonly commit?: string | undefined
 }
+
+export type Role = 'instance' | 'instance without hooks' | 'caller'
 
 /** Ends a run, whose further steps would only repeat the violation. */
 export class Abandoned extends Error {}
@@ -36,6 +39,7 @@ export class Scene {
   readonly service: HeadlessService
   /** The running processes, oldest first. */
   readonly instances = new Set<Instance>()
+  caller: Instance | undefined
   readonly volumes = new Map<PersistentVolume, Copy>()
   /** What `read` takes for each item while the disks are slow. */
   slowItemMs: number | undefined
@@ -44,13 +48,9 @@ export class Scene {
   onStart: (instance: Instance) => void = () => {}
   onJoin: (instance: Instance) => void = () => {}
   onRead: (key: string) => void = () => {}
-  readonly #run: (container: Container, hasHooks: boolean) => void
+  readonly #run: (container: Container, role: Role) => void
 
-  constructor(
-    each: OrchestratedCase,
-    mode: Mode,
-    run: (scene: Scene, container: Container, hasHooks: boolean) => void,
-  ) {
+  constructor(each: OrchestratedCase, mode: Mode, run: (scene: Scene, container: Container, role: Role) => void) {
     const world = new World({ seed: each.seed })
     const delays = world.random('delays')
     this.case = each
@@ -59,14 +59,14 @@ export class Scene {
     this.ledger = new Ledger(world)
     this.random = world.random('orchestrated')
     this.keys = Array.from({ length: each.keyCount }, (_, at) => `key-${at * 7919}`)
-    this.#run = (container, hasHooks) => run(this, container, hasHooks)
+    this.#run = (container, role) => run(this, container, role)
     this.platform = new Platform(world, new Hosts(world, { delayMs: () => 0.1 + each.maxDelayMs * delays() }), {
       ...(each.zoneCount > 0 && { zones: Array.from({ length: each.zoneCount }, (_, at) => `zone-${at}`) }),
       podsPerMachine: each.podsPerMachine,
       refusesRemoved: each.refusesRemoved,
       trace: (text) => this.ledger.trace(text),
     })
-    const template = this.template(each.hasHooks)
+    const template = this.template(each.hasHooks ? 'instance' : 'instance without hooks')
     this.controller =
       each.controller === 'Deployment'
         ? new Deployment(this.platform, 'store', template)
@@ -77,8 +77,16 @@ export class Scene {
     })
   }
 
-  template(hasHooks: boolean): Template {
-    return { probeMs: this.case.probeMs, program: (container) => this.#run(container, hasHooks) }
+  template(role: Role): Template {
+    return { probeMs: this.case.probeMs, program: (container) => this.#run(container, role) }
+  }
+
+  /** Starts the caller, on a machine of its own. */
+  async startCaller(): Promise<void> {
+    const callers = new StatefulSet(this.platform, 'caller', this.template('caller'))
+    callers.nextZones.set('caller-0', 'callers')
+    callers.scale(1)
+    await this.until(() => callers.isSettled, START_MS)
   }
 
   get size(): number {
@@ -88,6 +96,11 @@ export class Scene {
   /** The processes that have joined, and have not been told to stop. */
   get serving(): Instance[] {
     return [...this.instances].filter(({ state }) => state === 'serving')
+  }
+
+  /** The processes whose calls must succeed. */
+  get callers(): Instance[] {
+    return this.caller ? [...this.serving, this.caller] : this.serving
   }
 
   /** How many copies of each key these instances can have. */

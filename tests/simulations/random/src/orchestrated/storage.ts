@@ -31,6 +31,7 @@ export class Storage {
   readonly #process: HostProcess
   readonly #copy: Copy
   readonly #cursors = new Set<Cursor>()
+  #busyUntilMs = 0
 
   readonly handover: Handover<Item> = {
     read: (ranges) => this.#read(ranges),
@@ -81,7 +82,9 @@ export class Storage {
         await this.#suffer('read')
         const key = keys.shift()
         if (key === undefined || cursor.isClosed) return close()
-        await this.#work(itemMs)
+        // Reads that overlap share one disk.
+        this.#busyUntilMs = Math.max(this.#busyUntilMs, ledger.now) + itemMs
+        await this.#work(this.#busyUntilMs - ledger.now)
         const ids = snapshot?.get(key) ?? this.get(key)
         scene.onRead(key)
         return ids.length > 0 ? { done: false, value: { key, ids } } : await next()

@@ -79,7 +79,7 @@ export class Traffic {
     this.#cancel = scene.world.schedule(2 * this.#pauseMs() * scene.random(), () => {
       this.#arm()
       // An instance that is still joining may fail a call, but must not answer it wrongly.
-      const callers = [...scene.instances].filter(({ state }) => state === 'serving' || state === 'joining')
+      const callers = [...scene.callers, ...scene.instances.values().filter(({ state }) => state === 'joining')]
       if (callers.length === 0) return
       const call = scene.chance(0.6) ? this.write : this.read
       void call.call(this, scene.pick(callers), this.#anyKey())

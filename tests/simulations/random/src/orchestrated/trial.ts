@@ -35,7 +35,7 @@ async function run(scene: Scene): Promise<void> {
   const { ledger, case: each } = scene
   const traffic = new Traffic(scene)
   const forAllKeys = (call: Traffic['read']): Promise<unknown> =>
-    Promise.all(scene.keys.map((key) => call.call(traffic, scene.pick(scene.serving), key)))
+    Promise.all(scene.keys.map((key) => call.call(traffic, scene.pick(scene.callers), key)))
   ledger.count(`factor: ${each.replicationFactor}`)
   ledger.count(`size: ${each.size > 8 ? '9 to 30' : each.size}`)
   ledger.count(`${each.controller}, ${each.isOnDisk ? 'on disk' : 'in memory'}`)
@@ -43,6 +43,7 @@ async function run(scene: Scene): Promise<void> {
   if (each.hasHooks) traffic.start()
   scene.controller.scale(each.size)
   await settle(scene)
+  if (each.hasCaller) await scene.startCaller()
   await scene.until(() => wrongInstances(scene) === undefined, NEWS_MS)
   if (!each.hasHooks) traffic.start()
   await forAllKeys(traffic.write)
