@@ -47,6 +47,8 @@ export interface OrchestratedCase {
   readonly size: number
   readonly controller: 'Deployment' | 'OrderedReady' | 'Parallel'
   readonly isOnDisk: boolean
+  /** Whether pods have a volume for their `dataDir`, which is optional with data in memory. */
+  readonly hasVolumes: boolean
   /** Whether the instances join with `handover`. Only the step `add hooks` starts without. */
   readonly hasHooks: boolean
   /** Whether members have the name of their pod, which a restarted container keeps, or the default. */
@@ -88,6 +90,7 @@ export function drawCase(seed: number): OrchestratedCase {
     size,
     controller,
     isOnDisk,
+    hasVolumes: isOnDisk || (controller !== 'Deployment' && random() < 0.5),
     hasHooks: true,
     hasPodNames: controller !== 'Deployment' || random() < 0.3,
     hasCaller: random() < 0.3,

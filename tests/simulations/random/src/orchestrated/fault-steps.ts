@@ -182,7 +182,7 @@ export const faultSteps = {
       ;(scene.controller as StatefulSet).nextZones.set(victim.pod.name, zone)
       return endAndRecover(scene, [victim], () => {
         crashAndDelete(victim)
-        if (scene.case.isOnDisk) destroyVolume(scene, victim)
+        destroyVolume(scene, victim)
       })
     },
   },
@@ -232,7 +232,7 @@ export const faultSteps = {
     weight: 1,
     async run(scene) {
       const { storage, pod } = scene.pick(scene.serving)
-      scene.ledger.allow({ failedCalls: scene.copiesOn() < 3 })
+      scene.ledger.allow({ failedCalls: scene.copiesOn() < 3, warnings: ['HANDLER_FAILED'] })
       scene.ledger.trace(`the handler of ${pod.name} throws`)
       storage.fault = 'handler throws'
       await scene.sleep(5000)

@@ -4,7 +4,7 @@ import type { Container, Ending, Pod } from '@hearsay/test-kit/simulation/orches
 import { ordinalOf } from '@hearsay/test-kit/simulation/orchestrator/stateful-set.ts'
 import { Volume } from '../replicas/volume.ts'
 import { withFixedHostName } from '../routine/host-name.ts'
-import { type Copy, textOf } from './ledger.ts'
+import { type Copy, type KeysByCopy, textOf } from './ledger.ts'
 import type { Role, Scene } from './scene.ts'
 import { Storage } from './storage.ts'
 
@@ -32,15 +32,17 @@ export class Instance {
   readonly role: Role
   readonly warnings = new Set<string>()
   readonly #scene: Scene
+  #keysAtLeave: KeysByCopy | undefined
 
   constructor(scene: Scene, container: Container, role: Role) {
     const { pod } = container
-    const volume = new Volume(pod.volume?.name ?? `${pod.name}@${Math.round(scene.world.now / 1000)}s`, pod.name)
+    const disk = scene.case.isOnDisk ? pod.volume : undefined
+    const volume = new Volume(disk?.name ?? `${pod.name}@${Math.round(scene.world.now / 1000)}s`, pod.name)
     this.#scene = scene
     this.container = container
     this.pod = pod
     this.role = role
-    this.copy = (pod.volume && scene.volumes.get(pod.volume)) ?? { volume, isJoined: false, dropping: new Set() }
+    this.copy = (disk && scene.volumes.get(disk)) ?? { volume, isJoined: false, dropping: new Set() }
     this.storage = new Storage(scene, container.process, this.copy)
   }
 
@@ -56,7 +58,7 @@ export class Instance {
   run(): void {
     const scene = this.#scene
     if (this.role !== 'caller') {
-      if (this.pod.volume) scene.volumes.set(this.pod.volume, this.copy)
+      if (scene.case.isOnDisk) scene.volumes.set(this.pod.volume!, this.copy)
       scene.ledger.copies.add(this.copy)
       scene.instances.add(this)
       this.container.onEnd = (ending) => this.#onEnd(ending)
@@ -128,6 +130,7 @@ export class Instance {
       this.#judge('leave', error, scene.ledger.allows('failedLeaves'))
     }
     this.#enter('leaving')
+    this.#keysAtLeave = scene.ledger.keysByCopy()
     // The only instance of a StatefulSet has no successor while it stops.
     if (scene.case.controller !== 'Deployment' && scene.size === 1 && ordinalOf(this.pod) === 0) this.isDoomed = true
     // A program on disk learns from the size of its StatefulSet that it will not return.
@@ -154,7 +157,7 @@ export class Instance {
     ledger.count(`ends: ${ending}`)
     if (ending === 'kill')
       ledger.violate('leave-in-time', `${this.pod.name} is killed, because its leave has not ended`)
-    if (!this.pod.volume) ledger.destroy(this.copy, ending === 'crash' || this.isDoomed)
+    if (!this.#scene.case.isOnDisk) ledger.destroy(this.copy, ending === 'crash' || this.isDoomed, this.#keysAtLeave)
   }
 
   #judge(what: 'join' | 'leave', error: unknown, isAllowed: boolean): void {
@@ -169,7 +172,7 @@ export class Instance {
   #judgeAdvice(text: string): void {
     const { ledger } = this.#scene
     if (text.includes('acceptLoss') && !ledger.allows('advice'))
-      ledger.violate('true-advice', `every instance answers, but ${text}`)
+      ledger.violate('true-advice', `no fault has stopped an instance, but ${text}`)
   }
 
   #logger(): Logger {

@@ -41,6 +41,8 @@ export interface Copy {
   readonly dropping: Set<string>
 }
 
+export type KeysByCopy = ReadonlyMap<Copy, ReadonlySet<string>>
+
 /** What may happen during a step. Everything else is a violation. */
 export interface Allowance {
   failedCalls?: boolean
@@ -102,15 +104,25 @@ export class Ledger extends Journal<Invariant> {
     this.note(id, `stored on ${volume.name}`)
   }
 
-  /** Records the end of a copy. Only a fault excuses anything, and only the writes that the ring has nowhere else. */
-  destroy(copy: Copy, isByFault: boolean): void {
+  keysByCopy(): KeysByCopy {
+    return new Map(this.copies.values().map((copy) => [copy, new Set(copy.volume.data.keys())]))
+  }
+
+  /**
+   * Records the end of a copy. Only a fault excuses anything, and only the writes that the ring has nowhere else. If it
+   * interrupts a leave, the keys that others have gained since `keysAtLeave` do not count: the move is undone.
+   */
+  destroy(copy: Copy, isByFault: boolean, keysAtLeave?: KeysByCopy): void {
     this.copies.delete(copy)
     for (const write of this.writes) {
       const { id, key } = write
       if (!copy.volume.has(key, id)) continue
       this.note(id, `ended with ${copy.volume.name}`)
-      const isOn = ({ volume, isJoined, dropping }: Copy): boolean =>
-        isJoined && volume.has(key, id) && !dropping.has(key)
+      const isOn = (other: Copy): boolean =>
+        other.isJoined &&
+        other.volume.has(key, id) &&
+        !other.dropping.has(key) &&
+        (keysAtLeave?.get(other)?.has(key) ?? true)
       if (isByFault && !this.copies.values().some(isOn)) write.isExcused = true
     }
   }

@@ -8,6 +8,7 @@ const usual = {
   size: 3,
   controller: 'Deployment',
   isOnDisk: false,
+  hasVolumes: false,
   hasHooks: true,
   hasPodNames: true,
   hasCaller: false,
@@ -24,16 +25,21 @@ const usual = {
   steps: 1,
 } as const satisfies Scenario
 
-const onDisk = { controller: 'Parallel', isOnDisk: true } as const satisfies Scenario
+const onDisk = { controller: 'Parallel', isOnDisk: true, hasVolumes: true } as const satisfies Scenario
 
 export const scenarios = {
   'cut-off-deploy': { steps: [{ name: 'cut-off deploy' }] },
   'late-volumes': { ...onDisk, steps: [{ name: 'full stop', to: 5, lateMs: 20_000 }] },
-  'slow-leaves': { size: 8, keyCount: 96, probeMs: 10_000, scanMs: maxScanMs(3), steps: [{ name: 'deploy' }] },
+  'slow-leaves': { size: 12, keyCount: 96, probeMs: 10_000, scanMs: maxScanMs(3), steps: [{ name: 'deploy' }] },
   'missed-writes': { ...onDisk, steps: [{ name: 'restart' }] },
   'added-hooks': { ...onDisk, size: 5, hasHooks: false, steps: [{ name: 'add hooks' }] },
   'one-of-two': { size: 2, steps: [{ name: 'crash and replace' }] },
-  'return-without-last': { hasCaller: true, steps: [{ name: 'full stop', to: 3 }] },
+  'return-without-last': {
+    controller: 'Parallel',
+    hasVolumes: true,
+    size: 5,
+    steps: [{ name: 'full stop', to: 2, lateMs: 0 }],
+  },
   'slow-sources': { keyCount: 96, steps: [{ name: 'slow join' }] },
   'hung-drop': { size: 4, steps: [{ name: 'hook fault in a leave', fault: 'drop hangs' }] },
   'failing-source': { steps: [{ name: 'hook fault in a join', fault: 'read throws' }] },

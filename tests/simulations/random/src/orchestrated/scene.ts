@@ -70,7 +70,7 @@ export class Scene {
     this.controller =
       each.controller === 'Deployment'
         ? new Deployment(this.platform, 'store', template)
-        : new StatefulSet(this.platform, 'store', template, { policy: each.controller, hasVolumes: each.isOnDisk })
+        : new StatefulSet(this.platform, 'store', template, { policy: each.controller, hasVolumes: each.hasVolumes })
     this.service = new HeadlessService(this.platform, this.controller, {
       publishNotReadyAddresses: each.publishesNotReady,
       lagMs: each.dnsLagMs,

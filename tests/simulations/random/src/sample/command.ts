@@ -10,6 +10,7 @@ import { run as leases } from '../leases/command.ts'
 import type { Command } from '../main.ts'
 import { run as messaging } from '../messaging/command.ts'
 import { run as nodes } from '../nodes/command.ts'
+import { run as orchestrated } from '../orchestrated/command.ts'
 import { run as outages } from '../outages/command.ts'
 import { run as replay } from '../replay/command.ts'
 import { run as replicas } from '../replicas/command.ts'
@@ -35,6 +36,7 @@ const commands = {
   leases,
   messaging,
   nodes,
+  orchestrated,
   outages,
   replay,
   replicas,

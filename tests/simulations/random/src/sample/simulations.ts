@@ -22,6 +22,8 @@ export const simulations: readonly SampledSimulation[] = [
   { line: 'replicas --faults', gate: 1, nightly: 40 },
   { line: 'replicas --handover', gate: 2, nightly: 80 },
   { line: 'replicas --handover --faults', gate: 2, nightly: 80 },
+  { line: 'orchestrated', gate: 10, nightly: 200 },
+  { line: 'orchestrated --scenario all', gate: 1, nightly: 3 },
   { line: 'sharding', gate: 2, nightly: 20 },
   { line: 'durability', gate: 3, nightly: 30 },
   { line: 'clocks', gate: 4, nightly: 100 },
