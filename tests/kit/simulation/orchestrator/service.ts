@@ -13,6 +13,8 @@ export interface ServiceOptions {
 export class HeadlessService {
   /** The value for the option `join`. */
   readonly seed: string
+  /** What the name resolves to now, with the port. */
+  addresses: readonly string[] = []
 
   constructor(platform: Platform, controller: Controller, options: ServiceOptions = {}) {
     const { publishNotReadyAddresses = false, lagMs = 0 } = options
@@ -22,11 +24,16 @@ export class HeadlessService {
     let latest = ''
     this.seed = `dns+${name}:${PORT}`
     platform.watch(() => {
-      const ips = controller.pods.flatMap((pod) => (pod.host && isListed(pod) ? [pod.host.address.split(':')[0]!] : []))
+      const addresses = controller.pods.flatMap((pod) => (pod.host && isListed(pod) ? [pod.host.address] : []))
+      const ips = addresses.map((address) => address.split(':')[0]!)
       if (String(ips) === latest) return
       latest = String(ips)
-      // A Service without endpoints has no record.
-      world.schedule(lagMs, () => void (ips.length > 0 ? world.names.set(name, ips) : world.names.delete(name)))
+      world.schedule(lagMs, () => {
+        this.addresses = addresses
+        // A Service without endpoints has no record.
+        if (ips.length > 0) world.names.set(name, ips)
+        else world.names.delete(name)
+      })
     })
   }
 }

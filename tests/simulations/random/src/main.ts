@@ -24,7 +24,8 @@ const summaries: Readonly<Record<string, string>> = {
   durability:
     'what sharded state loses without save, and that it loses nothing with a database that fails and commits late',
   replicas: 'a replicated store that keeps its data while its ring scales, deploys, crashes and stops',
-  orchestrated: 'a replicated store that Kubernetes deploys, scales and kills, with hooks that are slow, throw and hang',
+  orchestrated:
+    'a replicated store that Kubernetes deploys, scales and kills, with hooks that are slow, throw and hang',
   clocks: 'the store of whole nodes under wrong clocks, deletions, expiry and restored values',
   sample: 'a few seeds of each simulation above, and every seed that has ever failed',
   digests: 'a digest of all traffic and events of each seed, which a refactoring must keep',

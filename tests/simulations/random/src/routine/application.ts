@@ -83,8 +83,8 @@ export class Application extends Workload implements Writer {
   /** The senders whose messages have skipped it for that reason, until a later message of theirs is due. */
   readonly #skippedBy = new Set<string>()
 
-  constructor(label: string, kind: MemberKind, host: Host, environment: Environment) {
-    super(host.spawn())
+  constructor(label: string, kind: MemberKind, host: Host, environment: Environment, process = host.spawn()) {
+    super(process)
     this.label = label
     this.#kind = kind
     this.startedAtMs = environment.ledger.now

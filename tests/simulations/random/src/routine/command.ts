@@ -7,6 +7,7 @@ import { commandOptions, runSeeds } from '../harness/run-seeds.ts'
 import { lineText } from '../harness/trace.ts'
 import * as checked from './checked-run.ts'
 import { type ComparedResult, comparedRun, type Version } from './comparison.ts'
+import { drawKubernetesCase } from './kubernetes-trial.ts'
 import * as measured from './measured-runs.ts'
 import { drawStoreCase } from './store-case.ts'
 import { drawCase, type Variant } from './variant.ts'
@@ -14,6 +15,7 @@ import { drawCase, type Variant } from './variant.ts'
 const usage = `  --seed S      instead: one run, with its case and its trace
   --composed    members composed from the individual packages, alone and mixed with nodes
   --released    checks initial values and a job with an outdated seed beside members of the release
+  --orchestrated  a Deployment or a StatefulSet runs the application, with a headless Service as its seed
   --compare     runs the same steps on the release, and fails if one costs over 1.5 times its bytes or its wait
   --baseline C  compares with this commit instead of the release
 ${commitUsage}`
@@ -21,6 +23,7 @@ ${commitUsage}`
 const options = {
   composed: { type: 'boolean' },
   released: { type: 'boolean' },
+  orchestrated: { type: 'boolean' },
   compare: { type: 'boolean' },
   commit: { type: 'string' },
   baseline: { type: 'string' },
@@ -35,7 +38,8 @@ async function trialOn(commit: string | undefined, variant: Variant): Promise<Tr
 }
 
 async function comparisonOf(commit: string | undefined, baseline: string, variant: Variant): Promise<Trial> {
-  if (variant.released) throw new UsageError('--released cannot be combined with a comparison')
+  if (variant.released || variant.orchestrated)
+    throw new UsageError('--released and --orchestrated cannot be combined with a comparison')
   const versionAt = async (name: string): Promise<Version> => ({
     name,
     ...(await importAt<typeof measured>(name, 'routine/measured-runs.ts')),
@@ -58,7 +62,7 @@ export async function run(args: readonly string[]): Promise<number> {
       command: ['routine', ...given].join(' '),
       trial,
       details: ({ lines }, seed) => [
-        JSON.stringify(drawCase(seed, values)),
+        JSON.stringify(values.orchestrated ? drawKubernetesCase(seed) : drawCase(seed, values)),
         ...(baseline === undefined ? [] : [JSON.stringify(drawStoreCase(seed))]),
         ...lines.map(lineText),
       ],

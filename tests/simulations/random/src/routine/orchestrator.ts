@@ -14,8 +14,8 @@ const SPARE = '10.0.1.2:7946'
 /** The addresses of deleted hosts, which drop everything. */
 const STALE = ['10.0.1.3:7946', '10.0.1.4:7946']
 /** docs/reference/membership.md, "Seeds": the waits for a silent address, with and without a member that answers. */
-const SILENT_SEED_MS = 1500
-const JOIN_TIMEOUT_MS = 10_000
+export const SILENT_SEED_MS = 1500
+export const JOIN_TIMEOUT_MS = 10_000
 /** docs/reference/membership.md, "Unreachable seeds". */
 const SEED_START_MS = 60_000
 

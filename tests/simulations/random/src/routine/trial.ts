@@ -5,17 +5,15 @@ import { finish, sleep } from '@hearsay/test-kit/simulation/time.ts'
 import { type EndingService, runEnding } from '../harness/ending.ts'
 import { failAndRepairDisk } from '../harness/failing-disk.ts'
 import { pick } from '../harness/pick.ts'
-import { described, reflects } from '../harness/write-ledger.ts'
 import type { Application } from './application.ts'
 import type { RoutineCase, Step } from './case.ts'
+import { checkReplica, lackingWrites, REPLICATION_MS } from './convergence.ts'
 import type { MeasuredResult } from './costs.ts'
 import { Ledger } from './ledger.ts'
 import { Orchestrator } from './orchestrator.ts'
 import { checkLookups, Failover } from './ring-checks.ts'
 import { runStrandedJob } from './stranded-job.ts'
 
-/** Time within which a write reaches another member. */
-const REPLICATION_MS = 1000
 /** Time for replicas to become ready. The first one behind a load balancer waits for `joinTimeoutMs`. */
 const READY_MS = 11_000
 /** Twice the usual time to detect a crash. Delays of up to this length end before and after the verdict. */
@@ -188,42 +186,14 @@ export async function routineTrial(each: RoutineCase, timingSeed = each.seed): P
     'idle for ten minutes': () => idle(660_000),
   }
 
-  /** docs/guarantees.md: a write or a deletion reaches every member, unless its writer crashes first. */
-  const lackingWrites = ({ node }: Pick<Application, 'node'>): string[] =>
-    [...ledger.writes.latest.values()]
-      .filter((write) => !reflects({ node }, write))
-      .filter(({ writer, atMs }) => !ledger.crashedSoonAfter(writer.label, atMs, REPLICATION_MS))
-      .map(described)
-
   async function afterReplication(): Promise<void> {
     await sleep(world, 2 * REPLICATION_MS)
     // docs/reference/store.md: gossip can miss a member only above nine live members. A push/pull repairs that.
     const mayMiss = service.replication === 'gossip' && service.peakSize > 9
-    if (mayMiss && serving().some((replica) => lackingWrites(replica).length > 0)) {
+    if (mayMiss && serving().some((replica) => lackingWrites(ledger, replica).length > 0)) {
       ledger.count('waits for a push/pull')
       await sleep(world, 2 * PUSH_PULL_MS)
     }
-  }
-
-  function checkReplica({ label, node, wholeNode }: Application): void {
-    const views = {
-      members: node.members().flatMap((each) => (each.status === 'alive' ? [each.name] : [])),
-      ...(wholeNode && { presence: [...wholeNode.presence('online').list().keys()] }),
-      ring: node
-        .ring('workers')
-        .view({ followsMembership: true })
-        .instances.flatMap((each) => (each.isHeartbeatHealthy ? [each.id] : [])),
-    }
-    for (const [view, names] of Object.entries(views)) {
-      const expected = serving()
-        .filter((each) => view !== 'presence' || each.wholeNode)
-        .map((each) => each.node.name)
-        .sort()
-        .join()
-      if (names.sort().join() !== expected)
-        ledger.violate('converges', `the ${view} of ${label}: ${names}, not ${expected}`)
-    }
-    for (const write of lackingWrites({ node })) ledger.violate('no-loss', `${label} lacks ${write}`)
   }
 
   async function startAll(): Promise<void> {
@@ -264,7 +234,7 @@ export async function routineTrial(each: RoutineCase, timingSeed = each.seed): P
       !wholeNode && service.named(node.name).some((earlier) => earlier.wholeNode && ledger.crashes.has(earlier.label))
     if (!service.hasMessaging && serving().some(succeedsNode)) await afterLastCrash(PRESENCE_CHECK_MS)
     await afterReplication()
-    serving().forEach(checkReplica)
+    for (const replica of serving()) checkReplica(ledger, replica, serving())
     checkRings()
     for (const { label } of service.silentAboutSpare())
       ledger.violate('no-warning', `${label} has not reported the spare seed`)

@@ -5,6 +5,7 @@ import { drawComposedCase } from './composed-case.ts'
 export interface Variant {
   readonly composed?: boolean | undefined
   readonly released?: boolean | undefined
+  readonly orchestrated?: boolean | undefined
 }
 
 export const drawCase = (seed: number, { composed }: Variant): RoutineCase =>

@@ -13,6 +13,7 @@ export const simulations: readonly SampledSimulation[] = [
   { line: 'routine', gate: 4, nightly: 68 },
   // Seed 16 is a bulk job without messaging, whose writes only the handover saves.
   { line: 'routine --composed', gate: 16, nightly: 60 },
+  { line: 'routine --orchestrated', gate: 2, nightly: 30 },
   { line: 'nodes', gate: 2, nightly: 12 },
   { line: 'delivery', gate: 4, nightly: 50 },
   { line: 'outages', gate: 6, nightly: 60 },
