@@ -81,7 +81,7 @@ export function drawCase(seed: number): OrchestratedCase {
   const random = randomFrom(seedOf('orchestrated', seed))
   const replicationFactor = pick(random, [1, 2, 3, 3, 3, 3, 4, 5])
   // The cost of a run grows with the square of its size.
-  const size = random() < 0.02 ? 9 + Math.floor((MAX_SIZE - 8) * random() ** 2) : pick(random, SMALL_SIZES)
+  const size = random() < 0.01 ? 9 + Math.floor((MAX_SIZE - 8) * random() ** 2) : pick(random, SMALL_SIZES)
   const isOnDisk = random() < 0.4
   const controller = !isOnDisk && random() < 0.75 ? 'Deployment' : pick(random, ['OrderedReady', 'Parallel'])
   const each: OrchestratedCase = {
@@ -104,10 +104,10 @@ export function drawCase(seed: number): OrchestratedCase {
     keyCount: 24,
     tokens: pick(random, [2, 4, 8]),
     scanMs: Math.min(pick(random, [0, 20, 300, 2000, 5000]), maxScanMs(replicationFactor)),
-    steps: size > 5 ? 1 : pick(random, [1, 2]),
+    steps: size > 4 ? 1 : pick(random, [1, 2]),
   }
   const mayLackHooks = isOnDisk && replicationFactor === 3 && size >= 3 && each.publishesNotReady
   return mayLackHooks && random() < 0.15 ? { ...each, hasHooks: false, steps: [{ name: 'add hooks' }] } : each
 }
 
-const SMALL_SIZES = [1, 1, 2, 2, 2, 3, 3, 3, 3, 3, 4, 4, 4, 5, 5, 6, 8]
+const SMALL_SIZES = [1, 1, 1, 2, 2, 2, 2, 3, 3, 3, 3, 3, 3, 3, 4, 4, 4, 4, 5, 5, 6, 8]

@@ -1,6 +1,7 @@
 /** One run: Kubernetes starts a replicated store, and takes it through its steps under traffic. */
 import { finish } from '@hearsay/test-kit/simulation/time.ts'
 import type { JournalResult } from '../harness/journal.ts'
+import { pick } from '../harness/pick.ts'
 import type { OrchestratedCase, Step, StepName } from './case.ts'
 import {
   checkCatchUp,
@@ -49,10 +50,12 @@ async function run(scene: Scene): Promise<void> {
   await forAllKeys(traffic.write)
   let mostCopies = scene.copiesOn()
 
+  // A stream of its own, so that a seed keeps its steps when the timing of the product changes.
+  const stepRandom = scene.world.random('steps')
   const stepCount = typeof each.steps === 'number' ? each.steps : each.steps.length
   for (let at = 0; at < stepCount; at++) {
     await scene.sleep(scene.between(0, 2000))
-    const step = typeof each.steps === 'number' ? drawStep(scene) : each.steps[at]!
+    const step = typeof each.steps === 'number' ? drawStep(scene, stepRandom) : each.steps[at]!
     ledger.trace(`STEP ${step.name}`)
     ledger.count(`step: ${step.name}`)
     traffic.stir()
@@ -72,9 +75,9 @@ async function run(scene: Scene): Promise<void> {
   }
 }
 
-function drawStep(scene: Scene): Step {
+function drawStep(scene: Scene, random: () => number): Step {
   const names = Object.entries(kinds).flatMap(([name, { weight, isPossible }]) =>
     (isPossible?.(scene) ?? true) ? Array<StepName>(weight).fill(name as StepName) : [],
   )
-  return { name: scene.pick(names) }
+  return { name: pick(random, names) }
 }
