@@ -195,6 +195,8 @@ export const faultSteps = {
       const untilMs = scene.world.now + scene.between(45_000, 90_000)
       // On disk, a new pod has its data and becomes ready, so the deploy goes on across the partition.
       ledger.allow({ failedJoins: true, failedCalls: scene.case.isOnDisk, advice: true, warnings: WHILE_UNREACHABLE })
+      // The new pods have formed a cluster of their own.
+      ledger.allow({ warnings: ['CLUSTERS_MERGED'] })
       const heal = scene.platform.separate((a, b) => old.has(a) && !old.has(b))
       controller.deploy()
       const joiner = (): Instance | undefined =>

@@ -91,6 +91,8 @@ export class Instance {
     const ring = node.ring(defineRing('store', { replicationFactor, zoneAwareness: zoneCount > 0 }), { zone: pod.zone })
     this.ring = ring
     if (this.role === 'caller') {
+      // DNS may not list the instances yet.
+      await scene.until(() => node.joined, Number.POSITIVE_INFINITY)
       this.state = 'serving'
       container.isReady = true
       scene.caller = this

@@ -14,7 +14,7 @@ import type { Instance } from './instance.ts'
 import { type Copy, Ledger } from './ledger.ts'
 
 const POLL_MS = 250
-const START_MS = 60_000
+const START_MS = 120_000
 
 export interface Mode {
   readonly verbose?: boolean | undefined
