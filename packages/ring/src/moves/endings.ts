@@ -6,7 +6,7 @@ import { hash } from 'node:crypto'
 import { TimeLimit } from '@hearsay/runtime/internal'
 import { handoverIn, isKept, LISTED_COMPONENT, NO_DATA } from '../instances/marks.ts'
 import type { InstanceView } from '../lookup/instance-view.ts'
-import type { RingLink, SeedList } from './link.ts'
+import type { KnownRing, SeedList } from './host.ts'
 import { quorumOf } from './placement.ts'
 
 /** How long instances that a list has dropped may still be serving, if they have a quorum among themselves. */
@@ -24,7 +24,7 @@ export class Endings {
   lists: readonly SeedList[] | undefined
   /** The value of `LISTED_COMPONENT` for this member's instances, once a list has had its address. */
   ownMark: bigint | undefined
-  readonly #link: RingLink
+  readonly #link: KnownRing
   readonly #createdAtMs: number
   #lookup: { readonly startMs: number; readonly done: Promise<void> } | undefined
   /** Since when a list has lacked each stopped instance that it once had. */
@@ -34,7 +34,7 @@ export class Endings {
   /** The marks of the members that have announced their leave, by instance. The member list soon forgets them. */
   readonly #left = new Map<string, number | undefined>()
 
-  constructor(link: RingLink) {
+  constructor(link: KnownRing) {
     this.#link = link
     this.#createdAtMs = link.host.system.now()
   }

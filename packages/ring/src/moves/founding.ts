@@ -72,8 +72,9 @@ export async function found(
   const witnesses = [...new Set([host.name, ...host.members().slice(0, WITNESS_COUNT)])].sort()
   const asked: string[] = []
   let hasConsent = true
-  // Seeds that restart together know only each other, and would answer reads from an empty ring. A list has them all.
-  let mayBeFound = !link.endings.lists?.some(({ own, unjoined }) => own !== undefined && unjoined.length === 0)
+  // Seeds that restart together know only each other, and would answer reads from an empty ring. So can
+  // an instance whose list is late.
+  let mayBeFound = true
   for (const member of witnesses) {
     asked.push(member)
     const answer = await link.callMember(member, 'found', { ...founder, isRelease: false }).catch(codeOf)

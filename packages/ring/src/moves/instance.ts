@@ -22,7 +22,7 @@ export const LEAVE_STALL_MS = 15_000
 const ROUND_MS = 15_000
 /** Interval of the routine while another instance is stopped, which its seeds' list may drop. */
 const STOPPED_MS = 3000
-/** How long an instance waits to found a ring before it reports that. DNS takes up to 30 s to list a new pod. */
+/** How long a first start may wait before that is reported. DNS takes up to 30 s to list a new pod. */
 const FOUNDING_REPORT_MS = 45_000
 /** How long an instance that may not found a ring waits for another to do so, before it asks for `mayFound`. */
 const UNSTATED_WAIT_MS = 2000
@@ -131,20 +131,25 @@ export class MovingInstance {
     const isNeeded = (layout: Layout): boolean => seatOf(layout, holder.id) !== undefined && !isLast(layout)
     holder.isLeaving = true
     try {
-      await this.#spread(signal)
-      if (holder.hasData) await this.#removals.removeStopped(signal)
-      // A kept entry that is LEAVING means that its instance has stopped, and callers would skip it.
-      const onTurn = (): void => void (holder.record.isKept || this.#show(InstanceState.LEAVING))
-      await this.#awaitJoiners(signal)
-      await runMove(link, {
-        kind: 'leave',
-        id: holder.id,
-        isOwn: true,
-        isNeeded,
-        onTurn,
-        stallMs: LEAVE_STALL_MS,
-        signal,
-      })
+      // If another founding wins meanwhile, the instance's data has to reach that ring first.
+      for (let lineage: number | undefined; lineage !== link.layout?.lineage;) {
+        if (holder.record.mustSpread && !holder.hasData && link.layout) await this.#acquire(signal) // mutant: spread-before-leave
+        lineage = link.layout?.lineage
+        await this.#spread(signal)
+        if (holder.hasData) await this.#removals.removeStopped(signal)
+        // A kept entry that is LEAVING means that its instance has stopped, and callers would skip it.
+        const onTurn = (): void => void (holder.record.isKept || this.#show(InstanceState.LEAVING))
+        await this.#awaitJoiners(signal)
+        await runMove(link, {
+          kind: 'leave',
+          id: holder.id,
+          isOwn: true,
+          isNeeded,
+          onTurn,
+          stallMs: LEAVE_STALL_MS,
+          signal,
+        })
+      }
     } catch (error) {
       holder.isLeaving = false
       this.#routine = this.#runRoutine(this.#stopRoutine.signal)
@@ -205,7 +210,11 @@ export class MovingInstance {
         const message = `${shown(holder.id)} has not joined the ring ${link.key}, because ${reason}`
         if (link.endings.isPending) untilMs = system.now() + JOIN_STALL_MS
         if (system.now() > untilMs) throw new RingError('MOVE_BLOCKED', message)
-        if (obstacle || link.endings.isPending) link.waits.note(subject, message, FOUNDING_REPORT_MS)
+        const isFirstStart =
+          link.endings.lists?.every(({ unjoined }) => unjoined.length === 0) &&
+          obstaclesToFounding(link, holder.id).length === 0
+        if (obstacle || link.endings.isPending)
+          link.waits.note(subject, message, isFirstStart ? FOUNDING_REPORT_MS : undefined)
         await link.pause(MIN_PAUSE_MS + BUSY_MS * system.random(), signal)
       }
     } finally {
@@ -398,7 +407,7 @@ export class MovingInstance {
     const [subject, count, most] = [
       `copies ${this.holder.id}`,
       link.placement?.copyCount ?? 0,
-      link.layout?.mostCopies ?? 0,
+      link.layout?.copies?.most ?? 0,
     ]
     if (count >= most) return link.waits.end(subject)
     const lacking = link.layout!.zoneAwareness ? 'zones' : 'instances'

@@ -69,8 +69,15 @@ export interface Layout extends Version {
   readonly move: Move | null
   /** What the latest steps have replaced, newest first. A caller needs it for the layouts that it has skipped. */
   readonly past?: readonly Replaced[]
-  /** The most copies that the ring has had of each key, as of the latest move. */
-  readonly mostCopies?: number
+  readonly copies?: CopyHistory
+}
+
+/** How many copies of each key a ring has had. */
+export interface CopyHistory {
+  /** The most that have lasted. The spare instance of a deploy does not count. */
+  readonly most: number
+  /** The Unix time at which their number last changed. */
+  readonly sinceMs: number
 }
 
 /** The move before a step, and the seats that the step has removed. */
@@ -83,7 +90,7 @@ interface Replaced {
 export type Step = { readonly stamp: number } & (
   | { readonly kind: 'begin'; readonly move: Move; readonly seat: Seat | null; readonly companions?: readonly Seat[] }
   /** `absent` names the instances that should have copied keys, and could not be reached. */
-  | { readonly kind: 'commit'; readonly absent: readonly string[]; readonly mostCopies?: number }
+  | { readonly kind: 'commit'; readonly absent: readonly string[]; readonly copies?: CopyHistory }
   | { readonly kind: 'abort' }
 )
 
@@ -139,7 +146,7 @@ function applied(layout: Layout, step: Step): Layout {
   const lacks = ({ id, isLacking }: Seat): boolean =>
     filled.includes(id) ? false : isLacking || step.absent.includes(id) // mutant: absent-lacks
   const seats = seatsOf(layout, 'future').map((seat) => ({ ...seat, isLacking: lacks(seat) }))
-  return { ...next, seats, ...(step.mostCopies !== undefined && { mostCopies: step.mostCopies }) }
+  return { ...next, seats, ...(step.copies && { copies: step.copies }) }
 }
 
 /** Returns a layout from a peer or a file. Throws {@link RingError} MOVE_FAILED if it is malformed or too large. */

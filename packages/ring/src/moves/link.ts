@@ -1,13 +1,12 @@
 /** What one member knows of a ring's layout, and its requests to the instances in it. */
-import { type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
+
+import { ThrottledLogger } from '@hearsay/runtime'
 import { codeOf, messageOf, pause, TimeLimit } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { handoverIn, isKept, lineageIn } from '../instances/marks.ts'
-import type { InstanceView } from '../lookup/instance-view.ts'
-import type { RingView } from '../lookup/ring-view.ts'
 import type { RequestTime } from '../options/ask-instance.ts'
-import type { RingSystem } from '../system.ts'
 import { Endings } from './endings.ts'
+import type { MovesHost } from './host.ts'
 import { checkedLayout, isLater, isSameVersion, type Layout, seatOf, versionOf } from './layout.ts'
 import { MissedWrites } from './missed-writes.ts'
 import { Placement } from './placement.ts'
@@ -26,48 +25,6 @@ import { Waits } from './waits.ts'
 export const CONTROL_TIMEOUT_MS = 2000
 /** Maximum number of instances that are asked for their layout at once. */
 const MAX_ASKED = 8
-
-/** What DNS has returned for a seed. A lookup that fails has no addresses. */
-export interface SeedList {
-  readonly seed: string
-  readonly addresses: readonly string[]
-  /** This member's address, if the list has it. */
-  readonly own: string | undefined
-  /** The addresses that have not joined this member's cluster. */
-  readonly unjoined: readonly string[]
-}
-
-/** The parts of a member that a {@link RingLink} depends on. */
-export interface MovesHost {
-  readonly name: string
-  readonly system: RingSystem
-  readonly logger: Pick<ProblemLogger, 'warn'>
-  /** Returns the ring's entries. */
-  view(): RingView
-  isDead(instance: InstanceView): boolean
-  /** Returns the member that runs an instance, unless that is known to be dead. */
-  memberOf(instance: InstanceView): string | undefined
-  isLive(member: string): boolean
-  /** Whether a live member has this address. */
-  isAddressInUse(address: string): boolean
-  /** Returns the names of the live hearsay members, oldest first. */
-  members(): readonly string[]
-  /** Whether the member that ran an instance has announced its leave. */
-  hasLeft(instance: InstanceView): boolean
-  /** Whether a member, or without a name every live hearsay member, can move several instances and skip items. */
-  knowsCompanions(member?: string): boolean
-  hasSeeds(): boolean
-  /** Looks up the seeds that are lists from DNS. */
-  lookUpLists(): Promise<readonly SeedList[]>
-  /** Whether this member has seeds, is not one of them, and has never been in a cluster. */
-  isUnjoined(): boolean
-  /** Whether this member has just started, so that a running cluster may not have found it yet. */
-  isNew(): boolean
-  request(member: string, body: unknown, time: RequestTime): Promise<unknown>
-  /** Calls `onChange` when the entries change, or a member dies. Returns a function that unsubscribes. */
-  watch(onChange: () => void): () => void
-  removeEntry(id: string): Promise<void>
-}
 
 /** What the moves of one ring have cost this member since it started. */
 export interface MoveCounters {

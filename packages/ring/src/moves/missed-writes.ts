@@ -2,8 +2,8 @@
 import type { Disarm } from '@hearsay/runtime'
 import { RING_SIZE } from '../lookup/key-ranges.ts'
 import { KeyRanges } from '../lookup/range-set.ts'
+import type { KnownRing } from './host.ts'
 import { isSameVersion, type Layout } from './layout.ts'
-import type { RingLink } from './link.ts'
 import { Placement } from './placement.ts'
 
 /** The keys are recorded in this many equal parts, so the memory does not grow with the writes. */
@@ -19,13 +19,13 @@ interface Misses {
 }
 
 export class MissedWrites {
-  readonly #link: RingLink
+  readonly #link: KnownRing
   readonly #unsent = new Map<string, Misses>()
   readonly #inFlight = new Set<string>()
   #disarm: Disarm | undefined
   #isClosed = false
 
-  constructor(link: RingLink) {
+  constructor(link: KnownRing) {
     this.#link = link
   }
 

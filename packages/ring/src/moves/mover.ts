@@ -4,10 +4,10 @@ import { RingError } from '../errors.ts'
 import { handoverIn } from '../instances/marks.ts'
 import {
   afterStep,
+  type CopyHistory,
   checkedLayout,
   type Layout,
   type Move,
-  type MoveKind,
   type Seat,
   type Step,
   WITH_COMPANIONS,
@@ -18,7 +18,7 @@ import { copiesOf, missingSources, missingTargets } from './plan.ts'
 import type { Progress } from './protocol.ts'
 import { seal } from './sealing.ts'
 import { Blocked, superviseCopies } from './supervision.ts'
-import { Turn } from './turn.ts'
+import { type MoveRequest, Turn } from './turn.ts'
 import { decide } from './votes.ts'
 import { named } from './waits.ts'
 
@@ -30,27 +30,10 @@ const BLOCKED_PAUSE_MS = 1000
 const MAX_BLOCKED_PAUSE_MS = 3000
 /** How long a hook that has already stalled holds up a move before that is reported. */
 const STALL_REPORT_MS = 10_000
+/** How long a ring has had a number of copies before it reports having fewer. */
+const LASTING_COPIES_MS = 60_000
 /** How long a finished move waits for the other instances to drop what they have lost. */
 const SETTLE_TIMEOUT_MS = 5000
-
-export interface MoveRequest {
-  readonly kind: MoveKind
-  readonly id: string
-  /** The place of an instance that joins or refills. */
-  readonly seat?: Omit<Seat, 'since' | 'isLacking'> | undefined
-  readonly acceptsLoss?: boolean | undefined
-  /** Whether an instance asks for its own join or leave, which can then share a turn with those of others. */
-  readonly isOwn?: boolean | undefined
-  /** Whether the move is still needed in a layout. It ends without an error when it is not. */
-  isNeeded(layout: Layout): boolean
-  /** Called when the move has the turn. */
-  onTurn?(): void
-  /** How long the move may go without progress, its own or that of the move ahead of it. */
-  readonly stallMs: number
-  /** How long it waits for instances that it lacks. Default: `stallMs`. */
-  readonly blockedMs?: number | undefined
-  readonly signal?: AbortSignal | undefined
-}
 
 /**
  * Resolves with whether the move was committed for this call. Rejects with {@link RingError} MOVE_FAILED, MOVE_BLOCKED or
@@ -114,6 +97,7 @@ class Mover {
   readonly subject: string
   readonly #link: RingLink
   readonly #request: MoveRequest
+  readonly #startedAtMs: number
   #progressAtMs: number
   /** Since when the move has lacked instances. Copying the same keys again is no progress then. */
   #blocked: { readonly sinceMs: number; readonly reason: string } | undefined
@@ -130,6 +114,7 @@ class Mover {
     const { kind, id, acceptsLoss = false } = request
     this.#link = link
     this.#request = request
+    this.#startedAtMs = link.host.system.wallNow()
     this.#progressAtMs = link.host.system.now()
     this.move = { kind, id, acceptsLoss, driver: link.host.name, run: link.randomId() }
     this.turn = new Turn(link, request, this.move.run)
@@ -281,8 +266,18 @@ class Mover {
     await this.#seal(placement) // mutant: release-before-commit
     this.#commit = { stamp: this.#link.randomId(), epoch: layout.epoch + 1 }
     this.#loss = this.#lossIn(placement)
-    const mostCopies = Math.max(layout.mostCopies ?? 0, placement.copyCount)
-    await this.#decide(layout, { kind: 'commit', absent, mostCopies, stamp: this.#commit.stamp })
+    const copies = this.#copiesAfter(placement)
+    await this.#decide(layout, { kind: 'commit', absent, copies, stamp: this.#commit.stamp })
+  }
+
+  #copiesAfter(placement: Placement): CopyHistory {
+    const { most = 0, sinceMs = 0 } = placement.layout.copies ?? {}
+    const { current, future } = placement.replicasOf(0)
+    const hasLasted = this.#startedAtMs - sinceMs >= LASTING_COPIES_MS
+    return {
+      most: hasLasted ? Math.max(most, current.length) : most,
+      sinceMs: future.length === current.length ? sinceMs : this.#link.host.system.wallNow(),
+    }
   }
 
   #copy(placement: Placement): Promise<string[]> {

@@ -21,7 +21,7 @@ function copyOf(placement: Placement, group: Group, target: string, replaced?: s
   const ownCount = Number(peers.length < group.current.length && hasData(placement, target))
   // mutant: all-survivors
   const neededCount = Math.min(blockingCountOf(group.current) - ownCount, peers.length)
-  const preferred = replaced !== undefined && hasData(placement, replaced) ? replaced : undefined
+  const preferred = replaced !== undefined && neededCount > 0 && hasData(placement, replaced) ? replaced : undefined
   return { group, target, preferred, others: peers.filter((id) => hasData(placement, id)), neededCount }
 }
 

@@ -1,4 +1,5 @@
 /** One member's part in one ring with `handover`: as a caller, as a witness of its founding, and for its instances. */
+
 import { shown, stringOf } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { handoverIn, isKept, lineageIn, NO_DATA } from '../instances/marks.ts'
@@ -13,9 +14,10 @@ import type { FanOut } from '../requests/fan-out.ts'
 import type { ReplicaCall } from '../requests/replica-call.ts'
 import { Witness } from './founding.ts'
 import { Holder } from './holder.ts'
+import type { MovesHost } from './host.ts'
 import { MovingInstance } from './instance.ts'
 import { type MoveKind, moversOf, seatOf } from './layout.ts'
-import { type MoveCounters, type MovesHost, RingLink } from './link.ts'
+import { type MoveCounters, RingLink } from './link.ts'
 import { runMove, SECOND_RING, unsupported } from './mover.ts'
 import { type AskPlaced, PlacedFanOut } from './placed-fan-out.ts'
 import type { InstanceRequest, MemberCalls, MemberRequest } from './protocol.ts'
@@ -48,7 +50,7 @@ export interface MoveStatus {
   readonly unavailable: readonly string[]
   /** The running instances that may lack acknowledged writes, until they have repaired their keys. */
   readonly behind: readonly string[]
-  /** The number of replicas that each key has in the layout, and the most that it has had. */
+  /** The number of replicas that each key has in the layout, and the most that it has had for a minute. */
   readonly copies: { readonly count: number; readonly most: number }
 }
 
@@ -218,7 +220,7 @@ export class RingMoves {
 
   #knownStatus(reported: readonly string[] = []): MoveStatus {
     const link = this.#link
-    const { move, seats = [], mostCopies = 0 } = link.layout ?? {}
+    const { move, seats = [], copies } = link.layout ?? {}
     const instances = move ? moversOf(move) : []
     const isWaiting = (id: string): boolean => !instances.includes(id) && link.routeTo(id) !== undefined
     const entries = link.host.view().instances
@@ -231,7 +233,7 @@ export class RingMoves {
       waiting: [...empty].filter(isWaiting),
       unavailable: unavailable.map(({ id }) => id).filter((id) => move?.kind !== 'join' || !instances.includes(id)),
       behind: seats.flatMap((seat) => (behind.has(seat.id) && !unavailable.includes(seat) ? seat.id : [])).sort(),
-      copies: { count, most: Math.max(count, mostCopies) },
+      copies: { count, most: Math.max(count, copies?.most ?? 0) },
     }
     if (!move) return status
     const progress = link.driving.get(move.run)

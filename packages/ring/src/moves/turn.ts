@@ -3,9 +3,8 @@
  * one move too. The one with the smallest id runs it. These rules only save time: the votes keep any order safe.
  */
 import { handoverIn, NO_DATA } from '../instances/marks.ts'
-import { type Layout, MAX_SEATS, seatOf } from './layout.ts'
+import { type Layout, MAX_SEATS, type MoveKind, type Seat, seatOf } from './layout.ts'
 import type { RingLink } from './link.ts'
-import type { MoveRequest } from './mover.ts'
 import { Placement } from './placement.ts'
 import type { Wish } from './protocol.ts'
 
@@ -15,6 +14,25 @@ const WISH_WAIT_MS = 500
 const DEFER_MS = 1500
 /** How long it leaves the turn to a leave that does not begin. */
 const YIELD_MS = 5000
+
+export interface MoveRequest {
+  readonly kind: MoveKind
+  readonly id: string
+  /** The place of an instance that joins or refills. */
+  readonly seat?: Omit<Seat, 'since' | 'isLacking'> | undefined
+  readonly acceptsLoss?: boolean | undefined
+  /** Whether an instance asks for its own join or leave, which can then share a turn with those of others. */
+  readonly isOwn?: boolean | undefined
+  /** Whether the move is still needed in a layout. It ends without an error when it is not. */
+  isNeeded(layout: Layout): boolean
+  /** Called when the move has the turn. */
+  onTurn?(): void
+  /** How long the move may go without progress, its own or that of the move ahead of it. */
+  readonly stallMs: number
+  /** How long it waits for instances that it lacks. Default: `stallMs`. */
+  readonly blockedMs?: number | undefined
+  readonly signal?: AbortSignal | undefined
+}
 
 export class Turn {
   /** A move that has lacked instances neither joins nor delays others, which may be what it lacks. */

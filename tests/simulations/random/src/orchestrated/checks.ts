@@ -73,7 +73,7 @@ export function checkLossIsReported(scene: Scene, sinceMs: number, due: readonly
     ledger.violate('reports-loss', `no warning reports the loss of ${story(lost)}`)
 }
 
-/** `most` is the highest number of copies that the ring has had at rest. */
+/** `most` is the highest number of copies that the ring has had for a minute. */
 export async function checkCopiesAreReported(scene: Scene, most: number): Promise<void> {
   const copies = scene.copiesOn()
   const reporter = (): Instance | undefined =>

@@ -20,6 +20,9 @@ import { Traffic } from './traffic.ts'
 /** Every wait has a limit of its own. */
 const RUN_LIMIT_MS = 24 * 3_600_000
 const NEWS_MS = 60_000
+/** A ring reports only the loss of copies that it has had for this long. */
+const LASTING_COPIES_MS = 61_000
+const SHRINKING: readonly StepName[] = ['scale down', 'lose volumes for good', 'change zone']
 
 const kinds: Readonly<Record<StepName, StepKind>> = { ...routineSteps, ...faultSteps }
 
@@ -48,7 +51,7 @@ async function run(scene: Scene): Promise<void> {
   await scene.until(() => wrongInstances(scene) === undefined, NEWS_MS)
   if (!each.hasHooks) traffic.start()
   await forAllKeys(traffic.write)
-  let mostCopies = scene.copiesOn()
+  let mostCopies = 0
 
   // A stream of its own, so that a seed keeps its steps when the timing of the product changes.
   const stepRandom = scene.world.random('steps')
@@ -56,6 +59,11 @@ async function run(scene: Scene): Promise<void> {
   for (let at = 0; at < stepCount; at++) {
     await scene.sleep(scene.between(0, 2000))
     const step = typeof each.steps === 'number' ? drawStep(scene, stepRandom) : each.steps[at]!
+    const mayLoseCopies = each.zoneCount > 0 || scene.size <= each.replicationFactor + 1 || step.to !== undefined
+    if (mayLoseCopies && SHRINKING.includes(step.name) && (step.to !== undefined || stepRandom() < 0.5)) {
+      await scene.sleep(LASTING_COPIES_MS)
+      mostCopies = Math.max(mostCopies, scene.copiesOn())
+    }
     ledger.trace(`STEP ${step.name}`)
     ledger.count(`step: ${step.name}`)
     traffic.stir()
@@ -70,7 +78,7 @@ async function run(scene: Scene): Promise<void> {
     ledger.trace('CALM')
     ledger.endAllowances()
     await forAllKeys(traffic.read)
-    mostCopies = Math.max(isNewRing ? 0 : mostCopies, scene.copiesOn())
+    if (isNewRing) mostCopies = 0
     if (at === stepCount - 1) await checkCopiesAreReported(scene, mostCopies)
   }
 }

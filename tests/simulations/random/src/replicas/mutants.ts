@@ -318,4 +318,12 @@ export const ringMutants: readonly TestedMutant[] = [
     file: STORIES,
     title: 'refuses them on its only instance',
   },
+  {
+    name: 'second founder just leaves',
+    wrong: 'an instance whose ring has lost to another leaves without spreading its data',
+    at: 'spread-before-leave',
+    change: condition(false),
+    file: FOUNDING,
+    title: 'hands over what it has stored in a second ring, although it leaves as it meets the first',
+  },
 ]

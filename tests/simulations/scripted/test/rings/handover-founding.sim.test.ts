@@ -1,6 +1,6 @@
 // Goal: a ring with `handover` is founded only on evidence, and gives up an instance only once it has provably ended.
 // Method: whole nodes on virtual time, whose seed is a DNS name that each test fills, with a ledger outside them.
-import { ReplicatedStore, type Store, type StoreOptions } from '@hearsay/test-kit/simulation/replicated-store.ts'
+import { put, ReplicatedStore, type Store, type StoreOptions } from '@hearsay/test-kit/simulation/replicated-store.ts'
 import { describe, expect, it } from 'vitest'
 
 const THREE = ['a', 'b', 'c']
@@ -58,12 +58,20 @@ describe('an instance whose seed is a list', () => {
     await cluster.add(['b'], () => ({ ...pod(), mayFound: true }))
   })
 
-  it('founds a ring at once when the list has only members, and serves it alone', async () => {
-    const cluster = await ReplicatedStore.create()
-    const hosts = ['gateway', 'a'].map((name) => cluster.hosts.named(name).address.split(':')[0]!)
-    cluster.world.names.set('store', hosts)
-    await cluster.finish(cluster.join('a', { node: { join: ['dns+store:7946'] } }), 2000)
-    await cluster.fill()
+  it('founds a ring when the list has only members, and serves it alone', async () => {
+    const { cluster } = await listed(['a'])
+    expect(await cluster.staleKeys()).toEqual([])
+  })
+
+  it('hands over what it has stored in a second ring, although it leaves as it meets the first', async () => {
+    const { cluster, stores, list, pod } = await listed(THREE)
+    list('d')
+    const [d] = await cluster.add(['d'], pod)
+    await cluster.finish(d!.ring.rpc(put).quorum('apart', { key: 'apart', version: 1 }))
+    cluster.ledger.set('apart', 1)
+    void d!.node.join([stores[0].node.address])
+    await cluster.until(() => d!.ring.moveMetrics()?.status?.copies.count === 3, MINUTE)
+    await cluster.finish(d!.node.leave())
     expect(await cluster.staleKeys()).toEqual([])
   })
 })
@@ -194,6 +202,17 @@ describe('a ring in memory', () => {
   })
 })
 
+it('the spare instance of a deploy is no copy that the ring misses afterwards', async () => {
+  const cluster = await ReplicatedStore.create()
+  const [a] = await cluster.add(['a'])
+  await cluster.wait(MINUTE)
+  const [b] = await cluster.add(['b'])
+  await cluster.wait(20_000)
+  await cluster.finish(a!.node.leave())
+  await cluster.wait(1.5 * MINUTE)
+  expect([b!.node.problems(), b!.warnings]).toEqual([[], []])
+})
+
 describe('a ring with zones', () => {
   async function zoned(names: readonly string[]) {
     const cluster = await ReplicatedStore.create({ replicationFactor: 3, zoneAwareness: true })
@@ -214,6 +233,7 @@ describe('a ring with zones', () => {
   it('reports that its keys have lost a copy with a zone, until the zone is back', async () => {
     const { cluster, stores } = await zoned(['a1', 'b1', 'c1'])
     const codes = () => stores[1]!.node.problems().map(({ code }) => code)
+    await cluster.wait(MINUTE)
     await cluster.finish(stores[0].node.leave())
     expect([(await cluster.finish(cluster.ring.moveStatus()))?.copies, codes()]).toEqual([{ count: 2, most: 3 }, []])
     await cluster.wait(1.5 * MINUTE)

@@ -286,7 +286,8 @@ describe('an instance that lacks data', () => {
     await cluster.kill(b)
     await cluster.finish(a.ring.leave({ keepEntry: false }))
     stores[1] = await cluster.finish(cluster.join('b', { keepOnLeave: true, data: b.data }))
-    await cluster.wait(2000)
+    // A repair would come later.
+    await cluster.wait(500)
     expect(cluster.misplacedKeys(stores)).toEqual([])
   })
 })
