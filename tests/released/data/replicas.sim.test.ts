@@ -61,7 +61,12 @@ class Hosts extends Simulation {
           for (const key of keys) if (ranges.includes(key) && keys.delete(key)) this.moved.add('drop')
         },
       }
-      return ring.join({ tokens: 16, keepOnLeave: true, handover })
+      return ring.join({
+        tokens: 16,
+        keepOnLeave: true,
+        handover,
+        ...(version === 'today' && { mayFound: host === 0 }),
+      })
     })
     await this.finish(Promise.all(joins), 120_000)
     await this.wait(20_000)
@@ -91,13 +96,14 @@ describe.each([...writersSince('9e50f358').map((writer) => [writer, 'today'] as 
       for (const { process } of writers) process.crash()
       await hosts.wait(3_600_000)
 
-      // An instance that cannot use its record is refilled from the others.
+      // An instance that cannot use its record is refilled from the others. A repair only reads, and finds nothing.
       hosts.moved.clear()
       const { ring, has } = (await hosts.startReplicas(reader, HOSTS))[0]!
-      expect([...hosts.moved]).toEqual([])
+      expect([...hosts.moved].filter((hook) => hook !== 'read')).toEqual([])
       expect(entriesIn(ring)).toEqual(before)
 
       // The restored layout can take a further step.
+      hosts.moved.clear()
       await hosts.startReplicas(reader, [HOSTS.length])
       expect(hosts.moved).toEqual(new Set(['read', 'write', 'drop']))
       const reads = await hosts.finish(Promise.all(KEYS.map((key) => ring.rpc(has).quorum(key, key, { op: 'read' }))))
