@@ -1,12 +1,14 @@
-/** A replicated store whose instances and callers are of today or of a release, with a ledger of acknowledged writes. */
+/** A replicated store whose instances and callers are of today or of the release, with a ledger of acknowledged writes. */
 import * as today from '@hearsay/node'
-import { importReleased } from '@hearsay/test-kit/releases.ts'
+import { importReleased, RELEASE } from '@hearsay/test-kit/releases.ts'
 import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
 import { sleep } from '@hearsay/test-kit/simulation/time.ts'
-import type { Version } from './mixed-cluster.ts'
 
 const CALL_INTERVAL_MS = 100
+// Virtual time would run on while a module loads.
+const released = await importReleased<typeof today>(RELEASE, 'node')
 
+export type Version = typeof RELEASE | 'today'
 export type StoreMember = Awaited<ReturnType<MixedStore['open']>>
 
 export interface InstanceOptions {
@@ -27,23 +29,23 @@ export class MixedStore extends Simulation {
   readonly ledger: string[] = []
   /** The storage of each name's latest process. */
   readonly data = new Map<string, Set<string>>()
-  readonly running = new Map<string, { readonly node: today.HearsayNode; readonly ring: today.Ring }>()
   /** How long each call of `write` takes. */
   writeMs = 0
   /** The number of instances in the largest move that a call of `write` has seen on a member of today. */
   largestMove = 0
+  readonly #running = new Set<string>()
   #keyCount = 0
 
-  /** Starts a member, which joins the running ones. The caller must advance time meanwhile. */
-  async open(name: string, version: Version, onDisk = false) {
-    const hearsay = version === 'today' ? today : await importReleased<typeof today>(version, 'node')
+  /** Starts a member, whose default seeds are running ones. The caller must advance time meanwhile. */
+  async open(name: string, version: Version, onDisk = false, seeds?: readonly string[]) {
+    const hearsay = version === 'today' ? today : released
     const process = this.hosts.named(name).spawn()
-    const join = [...this.running.values()].slice(0, 2).map(({ node }) => node.address)
+    const join = (seeds ?? [...this.#running].slice(0, 2)).map((seed) => this.hosts.named(seed).address)
     const options = { name, join, logger: false as const, ...(onDisk && { dataDir: '/data' }) }
     const node = await hearsay.createNode({ ...process.options, ...options })
     const ring = node.ring(hearsay.defineRing('store', { replicationFactor: 3 }))
     const requests = { put: hearsay.defineRequest<string>('put'), has: hearsay.defineRequest<string, boolean>('has') }
-    this.running.set(name, { node, ring })
+    this.#running.add(name)
     return { name, version, node, ring, process, ...requests }
   }
 
@@ -78,13 +80,13 @@ export class MixedStore extends Simulation {
   }
 
   async stop({ name, node, process }: StoreMember): Promise<void> {
-    this.running.delete(name)
+    this.#running.delete(name)
     await node.leave()
     process.crash()
   }
 
   crash({ name, process }: StoreMember): void {
-    this.running.delete(name)
+    this.#running.delete(name)
     process.crash()
   }
 

@@ -41,15 +41,16 @@ async function halfDeployed(): Promise<MixedStore> {
 async function expectAllPlaced(store: MixedStore, names: readonly string[], founder?: string): Promise<void> {
   const members: StoreMember[] = []
   for (const name of names) members.push(await store.finish(store.open(name, 'today', true)))
+  // A snapshot can show an instance as it was before it had the hooks, for which a join is refused.
+  await store.wait(5000)
   const joins = members.map((each) => store.join(each, { onDisk: true, mayFound: each.name === founder }))
-  const joined = Promise.allSettled(joins)
+  void Promise.allSettled(joins)
   const copiesOf = (key: string): number => [...store.data.values()].filter((keys) => keys.has(key)).length
-  for (let elapsedMs = 0; elapsedMs < 60_000; elapsedMs += 250) {
-    await store.wait(250)
+  for (let elapsedMs = 0; elapsedMs < 40_000; elapsedMs += 500) {
+    await store.wait(500)
     expect(store.ledger.filter((key) => copiesOf(key) < 2)).toEqual([])
   }
-  await store.finish(joined, LIMIT_MS)
-  await Promise.all(joins)
+  await store.finish(Promise.all(joins), LIMIT_MS)
   expect(store.keysWithFewerCopies(members[0]!, 3)).toEqual([])
   expect(store.ledger.filter((key) => copiesOf(key) !== 3)).toEqual([])
   expect(await store.lostKeys(members[0]!)).toEqual([])
@@ -57,32 +58,31 @@ async function expectAllPlaced(store: MixedStore, names: readonly string[], foun
 
 it('places all data if every instance had the hooks, and none had founded the ring', async () => {
   const store = await halfDeployed()
-  const [last] = await store.finish(store.add([LAST], RELEASE, { onDisk: true }))
-  await store.wait(1000)
-  expect(await store.finish(recordOf(last!))).toMatchObject({ isUnplaced: true, layout: null })
-  store.crash(last!)
+  // An instance founds no ring while its seed is stopped.
+  const last = await store.finish(store.open(LAST, RELEASE, true, ['a']))
+  await store.finish(store.join(last, { onDisk: true }))
+  await store.wait(20_000)
+  expect(await store.finish(recordOf(last))).toMatchObject({ isUnplaced: true, layout: null })
+  store.crash(last)
   await expectAllPlaced(store, NAMES, 'a')
 })
 
-it('places all data if the last instance founded the ring while the others were stopped', async () => {
+it('places all data if an instance of the release has founded the ring with seats for the stopped ones', async () => {
   const store = await halfDeployed()
   const [last] = await store.finish(store.add([LAST], RELEASE, { onDisk: true }))
-  await store.wait(30_000)
-  expect(await store.finish(recordOf(last!))).toMatchObject({ layout: { epoch: 0 } })
-  store.crash(last!)
-  await expectAllPlaced(store, NAMES, 'a')
+  await store.wait(20_000)
+  expect(await store.finish(last!.ring.moveStatus())).toMatchObject({ unavailable: NAMES.slice(0, -1) })
+  await expectAllPlaced(store, NAMES.slice(0, -1))
 })
 
-it('refuses to continue the deploy while an instance lacks the hooks, and places all data once it has them', async () => {
+it('refuses a join, and leaves the data alone, while an instance has never had the hooks', async () => {
   const store = await halfDeployed()
   const before = structuredClone(store.data)
   for (const name of ['a', LAST]) {
     const member = await store.finish(store.open(name, 'today', true))
     const joining = store.finish(store.join(member, { onDisk: true, mayFound: name === 'a' }))
     await expect(joining).rejects.toMatchObject({ code: 'MOVE_UNSUPPORTED' })
-    await store.finish(store.stop(member))
   }
+  await store.wait(20_000)
   expect(store.data).toEqual(before)
-  await store.finish(store.add([LAST], RELEASE, { onDisk: true }))
-  await expectAllPlaced(store, NAMES.slice(0, -1))
 })

@@ -3,8 +3,7 @@
 import { RELEASE } from '@hearsay/test-kit/releases.ts'
 import { sleep } from '@hearsay/test-kit/simulation/time.ts'
 import { describe, expect, it } from 'vitest'
-import type { Version } from '../mixed-cluster.ts'
-import { MixedStore, type StoreMember } from '../mixed-store.ts'
+import { MixedStore, type StoreMember, type Version } from '../mixed-store.ts'
 
 const LIMIT_MS = 300_000
 const NO_FAULT = { errors: [], stale: [] }
