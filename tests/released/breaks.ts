@@ -32,4 +32,22 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'joined-has-the-store' },
   { changeset: 'ring-disposal-leaves' },
   { changeset: 'ring-join-waits' },
+  {
+    changeset: 'first-start-with-disks',
+    error: /mayFound: .* has found no ring/,
+    edits: [
+      {
+        file: 'docs/replicated-store.md',
+        before: 'join({ keepOnLeave: true, handover: storage })',
+        after: "join({ keepOnLeave: true, handover: storage, mayFound: node.name === 'store-0' })",
+      },
+    ],
+  },
+  { changeset: 'founding-waits-for-the-list' },
+  { changeset: 'hooks-need-a-second-ring' },
+  { changeset: 'quorum-of-the-layout' },
+  { changeset: 'replicas-repair-themselves' },
+  { changeset: 'failing-source-is-replaced' },
+  { changeset: 'leave-outlasts-drop' },
+  { changeset: 'ended-instances-are-given-up' },
 ]
