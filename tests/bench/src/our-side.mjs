@@ -15,6 +15,7 @@ const entries = {
   ringStores: 'processes/ring-stores.ts',
   deletionLog: 'processes/deletion-log.ts',
   handoverMember: 'handover/member.ts',
+  handoverSqlite: 'handover/sqlite-member.ts',
   handoverSocket: 'handover/socket.ts',
 }
 

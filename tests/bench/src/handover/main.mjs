@@ -1,4 +1,5 @@
-// A move of a ring with `handover`: its throughput beside a bare TLS socket, and the latency of calls meanwhile.
+// A ring with `handover`: the throughput of a move beside a bare TLS socket, the latency of calls meanwhile, a repair,
+// and the cost of many instances.
 
 import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
@@ -10,6 +11,8 @@ import { isNumber, linesOf } from '../messaging/page.mjs'
 import { ourSide, startOurs } from '../our-side.mjs'
 import { median, medianInterval } from '../statistics.mjs'
 import { aligned, markdown, withoutTargets } from '../table.mjs'
+import { largeRings } from './large-rings.mjs'
+import { repair } from './repair.mjs'
 
 const page = join(root, 'tests', 'measurements', 'handover.md')
 const MIB = 2 ** 20
@@ -25,8 +28,9 @@ const SIZES = [
 
 /** Prints or writes a table, and resolves with its rows. */
 export async function handover({ only, quick, json, write, profile }) {
-  const measures = Object.entries({ throughput, latency }).filter(([name]) => !only || only.includes(name))
-  if (measures.length === 0) throw new Error(`nothing is called ${only[0]}`)
+  const chosen = (all) => Object.entries(all).filter(([name]) => !only || only.includes(name))
+  const [measures, singleRuns] = [chosen({ throughput, latency }), chosen({ repair, 'large-rings': largeRings })]
+  if (measures.length + singleRuns.length === 0) throw new Error(`nothing is called ${only[0]}`)
   const rounds = quick ? 1 : ROUNDS
   const sizes = SIZES.map((size) => ({ ...size, count: quick ? size.count / 5 : size.count }))
   const machine = `${cpus().length} × ${cpus()[0]?.model}, with a load of ${loadavg()[0].toFixed(1)} before`
@@ -36,6 +40,10 @@ export async function handover({ only, quick, json, write, profile }) {
   const rows = []
   for (const [, measure] of measures)
     for (const size of sizes) rows.push(...(await withProcesses(flags, (start) => measure(start, size, rounds))))
+  for (const [, measure] of singleRuns) {
+    const measured = await withProcesses(flags, (start) => measure(start, { quick, flags }))
+    rows.push(...measured.map((row) => ({ ...row, isSingleRun: true })))
+  }
   if (json) for (const row of rows) console.log(JSON.stringify(row))
   else console.log([`${about}\n`, ...aligned(linesOf(rows), isNumber)].join('\n'))
   if (write) writePage(rows, about)
@@ -133,6 +141,11 @@ function rowOf(row, pairs) {
 }
 
 function writePage(rows, about) {
+  const table = (some, columns) =>
+    markdown(
+      withoutTargets(linesOf(some)).map((cells) => cells.slice(0, columns)),
+      isNumber,
+    )
   const parts = [
     '# Speed of a move',
     '',
@@ -143,7 +156,17 @@ function writePage(rows, about) {
     '',
     about,
     '',
-    ...markdown(withoutTargets(linesOf(rows)), isNumber),
+    ...table(rows.filter(({ isSingleRun }) => !isSingleRun)),
+    '',
+    '## Repair and large rings',
+    '',
+    'Each figure is from one run. In the repair, three processes keep a million rows in `node:sqlite`, and one of them',
+    'restarts after it has missed 1,000 writes. The large rings run on virtual time, with 128 tokens for each instance.',
+    '',
+    ...table(
+      rows.filter(({ isSingleRun }) => isSingleRun),
+      -1,
+    ),
   ]
   writeFileSync(page, `${parts.join('\n')}\n`)
 }
