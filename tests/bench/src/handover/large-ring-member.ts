@@ -8,6 +8,10 @@ import { cpuMs } from '../processes/machine.ts'
 const TOKEN_COUNT = 128
 const LIMIT_MS = 3_600_000
 
+/** The request of `moves/protocol.ts` in the ring package. */
+const moves = defineRequest<object, { kind: string; layout: { lineage: number; seats: { id: string }[] } }>(
+  'hearsay.ring',
+)
 const store = defineRing('store', { replicationFactor: 3 })
 const options = { keepOnLeave: false, handover: { read: () => [], write() {}, drop() {} } }
 
@@ -46,7 +50,7 @@ answerLines({
     await simulation.finish(ring.join(options))
     const send = (version: object | null, layout?: object) => {
       const body = { ring: 'store', op: 'hello', to: node!.name, version, ...(layout && { layout }), args: {} }
-      return simulation.finish(driver!.rpc(defineRequest<object, any>('hearsay.ring')).request(node!.name, body))
+      return simulation.finish(driver!.rpc(moves).request(node!.name, body))
     }
     const random = simulation.world.random('tokens')
     const seatOf = (id: string) => {
@@ -55,7 +59,7 @@ answerLines({
     }
     const { layout: first } = await send(null)
     const seats = [...first.seats, ...Array.from({ length: Number(count) - 1 }, (_, at) => seatOf(`i${at}`))]
-    const move = { kind: 'join', id: seats.at(-1).id, driver: driver!.name, run: 1, acceptsLoss: false }
+    const move = { kind: 'join', id: seats.at(-1)!.id, driver: driver!.name, run: 1, acceptsLoss: false }
     const timesMs: number[] = []
     for (let epoch = 1; epoch <= Number(rounds); epoch++) {
       const version = { lineage: first.lineage, epoch, stamp: epoch }
