@@ -33,6 +33,8 @@ export class MixedStore extends Simulation {
   writeMs = 0
   /** The number of instances in the largest move that a call of `write` has seen on a member of today. */
   largestMove = 0
+  /** The members whose writes an instance of today has taken during a slow move of several instances. */
+  readonly writersInLargeMoves = new Set<string>()
   readonly #running = new Set<string>()
   #keyCount = 0
 
@@ -54,12 +56,16 @@ export class MixedStore extends Simulation {
     const { name, version, node, ring, put, has } = member
     if (!onDisk) this.data.delete(name)
     const keys = this.data.getOrInsert(name, new Set())
-    node.rpc(put).handle((key) => void keys.add(key))
+    const moverCount = (): number => ring.moveMetrics()?.status?.move?.instances?.length ?? 0
+    node.rpc(put).handle((key, { from }) => {
+      if (this.writeMs > 0 && moverCount() > 1) this.writersInLargeMoves.add(from)
+      keys.add(key)
+    })
     node.rpc(has).handle((key) => keys.has(key))
     const handover: today.Handover<string> = {
       read: (ranges) => [...keys].filter((key) => ranges.includes(key)),
       write: async (items) => {
-        this.largestMove = Math.max(this.largestMove, ring.moveMetrics()?.status?.move?.instances?.length ?? 0)
+        this.largestMove = Math.max(this.largestMove, moverCount())
         if (this.writeMs > 0) await sleep(this.world, this.writeMs)
         for (const key of items) keys.add(key)
       },

@@ -86,7 +86,7 @@ it.each([
 
 describe.each(['join', 'leave'])('a caller of the release that starts during a %s of several instances', (kind) => {
   // With the shorter calls of `write`, the move is about to commit when the caller appears.
-  it.each([2, 1000])('loses no write and reads nothing stale, with %i ms for each batch', async (writeMs) => {
+  it.each([2, 500])('loses no write and reads nothing stale, with %i ms for each batch', async (writeMs) => {
     const { store, caller, instances } = await filledStore('today', 'today', false, kind === 'join' ? 3 : 6)
     store.writeMs = writeMs
     store.largestMove = 0
@@ -101,6 +101,7 @@ describe.each(['join', 'leave'])('a caller of the release that starts during a %
     const [oldCalls, calls] = await store.finish(Promise.all([store.call(old, done), ofToday]), LIMIT_MS)
 
     // Its calls may reject until the move has ended, or has been undone.
+    expect(store.writersInLargeMoves).not.toContain(old.name)
     expect(oldCalls.stale).toEqual([])
     expect(calls).toEqual(NO_FAULT)
     await store.fill(old, 20)
