@@ -105,7 +105,7 @@ answerLines({
   },
   /** Responds when no instance has a repair to make, with all traffic of this process's messaging. */
   async settled() {
-    while ((await ring.moveStatus()).behind.length > 0) await sleep(5 * POLL_MS)
+    while ((await ring.moveStatus())!.behind.length > 0) await sleep(5 * POLL_MS)
     const { bytesSent, bytesReceived } = node.metrics().messaging
     const { itemsReceived, repairsCompleted } = ring.moveMetrics()!
     return JSON.stringify({ bytesSent, bytesReceived, itemsReceived, repairsCompleted })
