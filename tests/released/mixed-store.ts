@@ -15,7 +15,7 @@ export interface InstanceOptions {
   readonly onDisk?: boolean
   readonly hasHooks?: boolean
   /** Only today's instances take it. */
-  readonly mayFound?: boolean
+  readonly mayFound?: boolean | undefined
 }
 
 /** The errors of some calls, and the keys that a read lacked after their write was acknowledged. */
