@@ -5,6 +5,7 @@ import type { AskPlaced } from '../moves/placed-fan-out.ts'
 import type { RingMoves } from '../moves/ring-moves.ts'
 import type { AskInstance } from '../options/ask-instance.ts'
 import type { RingInstanceOptions } from '../options/ring-options.ts'
+import type { CallQueue } from '../requests/call-queue.ts'
 
 /** The state of one instance id. Invariant: `instance` and `registration` are set together, by each join. */
 export interface InstanceSlot {
@@ -37,6 +38,8 @@ export interface RingHandles {
   /** The fields of the instance that were left to their defaults. A join takes them from the id's previous join. */
   readonly omitted: readonly ('zone' | 'address')[]
   readonly slots: InstanceSlots
+  /** Shared by all rings of the member. */
+  readonly calls?: CallQueue | undefined
   /** Set if the member has messaging. It is called like a request, with the key as the body. */
   readonly openStream?: AskInstance | undefined
   /** Set if the member can move data, and call the replicas that a layout names. */

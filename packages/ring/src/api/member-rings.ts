@@ -37,6 +37,7 @@ import {
 import { type NodeRingOptions, type RingOptions, type RingStore, ringLoggerOf } from '../options/ring-options.ts'
 import { partitionRingDesc } from '../partitions/merge-and-tombstones.ts'
 import { PartitionRing } from '../partitions/partition-ring.ts'
+import { CallQueue } from '../requests/call-queue.ts'
 import { nodeSystem, type RingSystem } from '../system.ts'
 import type { TokenStore } from '../tokens/tokens.ts'
 import type { RingHandles } from './instance-slots.ts'
@@ -73,6 +74,9 @@ type RequestOwner = (
   key: RequestKey,
 ) => Promise<unknown>
 
+/** How long a leave waits for queued calls to start before it leaves the rings, and at most half of its time. */
+const WAITING_CALLS_MS = 10_000
+
 /** @internal What rings use of a `Messaging`. */
 export interface RingMessaging {
   connectRings(
@@ -80,7 +84,7 @@ export interface RingMessaging {
     handling: (key: RequestKey, handler: Promise<unknown> | undefined, request: { revoke(): void }) => void,
   ): RequestOwner
   connectRingStreams(watchKey: (key: OwnerKey, moved: () => void) => () => void): RequestOwner
-  captureBody(body: unknown): unknown
+  readonly captureBody: NonNullable<RingOptions['captureBody']>
   readonly methods: MemberMovesOptions['messaging']
 }
 
@@ -170,6 +174,7 @@ export class MemberRings {
   readonly #writesMarks: boolean
   readonly #deaths: MemberDeathWatch
   readonly #ownedKeys: OwnedKeys
+  readonly #calls: CallQueue
   #moves: MemberMoves | undefined
   #captureBody: RingOptions['captureBody']
   #requestOwner: RequestOwner | undefined
@@ -206,6 +211,7 @@ export class MemberRings {
     const deaths = watchDeaths({ isPartOfNode: node !== undefined, memberlist, store, writesMarks, logger, system })
     this.#writesMarks = writesMarks
     this.#deaths = deaths
+    this.#calls = new CallQueue((system ?? nodeSystem) as RingSystem)
     if (!node) for (const type of [ringDesc, partitionRingDesc, replicaDesc]) store.declare?.(type)
     const reading = { store: this.#store, deaths, system, logger: false as const }
     const createReader = (key: string): Ring =>
@@ -295,7 +301,7 @@ export class MemberRings {
           open(this.#deaths.memberOf(owner), name, key, time, this.#ownedKeys.requestKey(ring, token!)))
       const slots = this.#rings.slotsOf(key)
       const handles = { hasDefaultId: omitsId(options), omitted: omittedIn(options), slots, handover, openStream }
-      const ring: Ring = new Ring(full, handles)
+      const ring: Ring = new Ring(full, { ...handles, calls: this.#calls })
       return this.#ownedKeys.add(ring, full)
     })
   }
@@ -320,6 +326,9 @@ export class MemberRings {
 
   /** Leaves every ring, and then throws the first error. */
   async #leave(limit: TimeLimit): Promise<void> {
+    // These calls were made before the leave, and may need this member's instances.
+    if (this.#calls.hasWaiting)
+      await limit.part(limit.atMost(2 * WAITING_CALLS_MS) / 2).run((signal) => this.#calls.whenEmpty(signal))
     const results = await Promise.allSettled(this.#rings.all().map((ring) => leaveRing(ring, limit)))
     for (const result of results) if (result.status === 'rejected') throw result.reason
   }
@@ -335,6 +344,7 @@ export class MemberRings {
   }
 
   async #stop(): Promise<void> {
+    this.#calls.close()
     this.#deaths.stop()
     this.#moves?.close()
     await this.#rings.close()

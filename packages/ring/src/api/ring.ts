@@ -67,7 +67,7 @@ import type { EntrySource } from '../requests/entry-fan-out.ts'
 import { EntryFanOut } from '../requests/entry-fan-out.ts'
 import type { FanOut } from '../requests/fan-out.ts'
 import { type OwnerRequestOptions, requestFromOwner } from '../requests/owner-request.ts'
-import type { ReplicaCall } from '../requests/replica-call.ts'
+import type { ReplicaCall, ReplicaSource } from '../requests/replica-call.ts'
 import { assertCanCallReplicas } from '../requests/replica-conditions.ts'
 import { ReplicaMonitor } from '../requests/replica-monitor.ts'
 import { type ReplicaRpc, replicaRpc } from '../requests/replica-requests.ts'
@@ -624,7 +624,6 @@ export class Ring {
       instance.memberMark !== undefined && deaths?.isDead(instance) === false
     const entries: EntrySource = { select: shard ?? ((view) => view), ask, mayBeNew, system: this.#system }
     const fanOut = (call: ReplicaCall): FanOut => {
-      this.#assertOpen()
       const view = this.view()
       if (!this.#options.isDefined || !handover?.moves().isPlaced(view)) {
         assertCanCallReplicas(this.#options)
@@ -637,7 +636,16 @@ export class Ring {
         `cannot call the ring ${this.key}, whose data follows the whole ring: use ring.rpc()`,
       )
     }
-    return replicaRpc({ fanOut, captureBody, monitor: this.#monitor }, definition)
+    const source: ReplicaSource = {
+      fanOut,
+      captureBody,
+      monitor: this.#monitor,
+      queue: captureBody && this.#handles.calls,
+      replicationFactor: this.#options.replicationFactor ?? DEFAULT_REPLICATION_FACTOR,
+      instanceCount: () => this.view().instances.length,
+      assertOpen: () => this.#assertOpen(),
+    }
+    return replicaRpc(source, definition)
   }
 
   #requestOwner<Answer>(

@@ -8,6 +8,9 @@ export const DEFAULT_TIMEOUT_MS = 30_000
 /** The terms of a request that only an instance whose state serves reads may answer. */
 export const READ_TERMS = 'read'
 
+/** Encodes a body, so that later changes to it have no effect. Messaging accepts the result in place of the body. */
+export type CaptureBody = (body: unknown) => { decode(): unknown }
+
 /** The timeout, abort signal and headers of a request. */
 export interface RequestTime {
   /** Aborts the request. */

@@ -41,7 +41,7 @@ import {
 } from '../lookup/view-options.ts'
 import type { RingSystem } from '../system.ts'
 import type { TokenGenerator, TokenStore } from '../tokens/tokens.ts'
-import type { AskInstance } from './ask-instance.ts'
+import type { AskInstance, CaptureBody } from './ask-instance.ts'
 import type { Handover } from './handover.ts'
 
 /** The store interface that a ring requires. `KvStore` from `@hearsay/kv` implements it. */
@@ -157,7 +157,7 @@ export interface RingOptions extends RingViewOptions {
   /** @internal Whether the ring is lost in a full stop unless the members save their stores. */
   readonly needsSavedStore?: boolean | undefined
   /** @internal Returns what `ask` is given in place of a body, so that a retry does not see later changes to it. */
-  readonly captureBody?: ((body: unknown) => unknown) | undefined
+  readonly captureBody?: CaptureBody | undefined
   /** @internal Set if the instance has a default id. Returns whether other programs may have entries in the ring. */
   readonly sharesRing?: (() => boolean) | undefined
   /** @internal Whether the id is the member's random name. The instance then replaces its predecessors' entries. */

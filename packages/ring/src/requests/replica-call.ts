@@ -2,7 +2,8 @@
 import { Cancellation, isThenable, NOT_NEEDED, type RequestDefinition, whenAborted } from '@hearsay/runtime/internal'
 import type { ReplicaFailure } from '../errors.ts'
 import { type Operation, type OperationName, operations } from '../lookup/operations.ts'
-import { DEFAULT_TIMEOUT_MS, type RequestTime } from '../options/ask-instance.ts'
+import { type CaptureBody, DEFAULT_TIMEOUT_MS, type RequestTime } from '../options/ask-instance.ts'
+import type { CallQueue } from './call-queue.ts'
 import type { FanOut } from './fan-out.ts'
 import { MonitoredCall, type ReplicaMonitor } from './replica-monitor.ts'
 
@@ -29,7 +30,13 @@ export interface ReplicaSource {
   /** Returns the fan-out for the ring as it is now. Throws if its replicas must not be called. */
   fanOut(call: ReplicaCall): FanOut
   readonly monitor: ReplicaMonitor
-  readonly captureBody: ((body: unknown) => unknown) | undefined
+  readonly captureBody: CaptureBody | undefined
+  /** Set only with `captureBody`. An application's own `ask` gets each call at once, while its body is unchanged. */
+  readonly queue: CallQueue | undefined
+  readonly replicationFactor: number
+  instanceCount(): number
+  /** Throws if the ring accepts no more calls. Those that it has accepted continue. */
+  assertOpen(): void
 }
 
 /** One request to one instance. */
@@ -78,9 +85,12 @@ export class ReplicaCall {
     return this.options.timeoutMs ?? DEFAULT_TIMEOUT_MS
   }
 
-  async run<Result>(work: (fanOut: FanOut) => Promise<Result>): Promise<Result> {
+  async run<Result>(work: (fanOut: FanOut) => Promise<Result>, onSettled?: () => void): Promise<Result> {
     const { signal } = this.options
-    signal?.throwIfAborted()
+    if (signal?.aborted) {
+      onSettled?.()
+      throw signal.reason
+    }
     const stopListening = signal && whenAborted(signal, () => this.cancellation.abort(signal.reason))
     try {
       const result = await work(this.#fanOut)
@@ -93,6 +103,7 @@ export class ReplicaCall {
       this.isSettled = true
       stopListening?.()
       if (this.isRead) this.cancellation.abort(NOT_NEEDED)
+      onSettled?.()
     }
   }
 

@@ -13,9 +13,10 @@ import {
 } from '@hearsay/runtime/internal'
 import { assertKnownOptions, assertValues, invalidCall } from '../arguments.ts'
 import { RingError } from '../errors.ts'
-import { type OperationName, operationOf } from '../lookup/operations.ts'
-import type { RingKey } from '../lookup/ring-view.ts'
-import { isMistake } from '../options/ask-instance.ts'
+import { type Operation, type OperationName, operationOf } from '../lookup/operations.ts'
+import { type RingKey, tokenOf } from '../lookup/ring-view.ts'
+import { type CaptureBody, DEFAULT_TIMEOUT_MS, isMistake } from '../options/ask-instance.ts'
+import type { Lane } from './call-queue.ts'
 import type { FanOut } from './fan-out.ts'
 import { type CallOptions, ReplicaCall, type ReplicaRequestOptions, type ReplicaSource } from './replica-call.ts'
 
@@ -40,7 +41,8 @@ type ItemOf<Body> = unknown extends Body ? unknown : Body extends readonly (infe
 /**
  * The methods that send a request from `defineRequest` to replicas, with dskit's rules for quorums and zones. They
  * reject with {@link RingError} NO_QUORUM if too many replicas fail, and with EMPTY_RING or NOT_ENOUGH_REPLICAS if too
- * few are available, in which case nothing is sent.
+ * few are available, in which case nothing is sent. A member runs some thousands of calls at a time. Further ones wait
+ * within their timeout, and reject with WAIT_TIMED_OUT if it ends first.
  */
 export interface ReplicaRpc<Definition extends RequestDefinition> {
   /** With `withInstance: true`, each response names the instance that gave it. */
@@ -93,41 +95,136 @@ const checks = {
 }
 const batchChecks = { key: required(callable) }
 
+type Work = (fanOut: FanOut) => Promise<unknown>
+
+/** What a call sends, and where. */
+interface CallKind<Target, Body> {
+  readonly call: string
+  readonly known: readonly string[]
+  readonly defaultOp: OperationName
+  /** Returns the most instances that the call needs. */
+  width(source: ReplicaSource, target: Target): number
+  send(fanOut: FanOut, target: Target, body: Body): Promise<unknown>
+  /** Returns a `send` that ignores later changes to the arguments. */
+  defer(capture: CaptureBody, target: Target, body: Body): Work
+}
+
+const QUORUM: CallKind<RingKey, unknown> = {
+  call: 'quorum()',
+  known: RESPONSE_OPTIONS,
+  defaultOp: 'write-no-extend',
+  width: (source) => source.replicationFactor,
+  send: (fanOut, key, body) => fanOut.quorum(key, body),
+  defer(capture, key, body) {
+    const [token, captured] = [tokenOf(key), capture(body)]
+    return (fanOut) => fanOut.quorum({ token }, captured)
+  },
+}
+
+const ALL: CallKind<undefined, unknown> = {
+  call: 'all()',
+  known: RESPONSE_OPTIONS,
+  defaultOp: 'read',
+  width: (source) => source.instanceCount(),
+  send: (fanOut, _, body) => fanOut.all(body),
+  defer(capture, _, body) {
+    const captured = capture(body)
+    return (fanOut) => fanOut.all(captured)
+  },
+}
+
+const INSTANCE: CallKind<string, unknown> = {
+  call: 'instance()',
+  known: OPTIONS,
+  defaultOp: 'reporting',
+  width: () => 1,
+  send: (fanOut, id, body) => fanOut.instance(id, body),
+  defer(capture, id, body) {
+    const captured = capture(body)
+    return (fanOut) => fanOut.instance(id, captured)
+  },
+}
+
+const BATCH: CallKind<readonly RingKey[], readonly unknown[]> = {
+  call: 'batch()',
+  known: BATCH_OPTIONS,
+  defaultOp: 'write-no-extend',
+  width: (source, keys) => Math.min(source.instanceCount(), keys.length * source.replicationFactor),
+  send: (fanOut, keys, items) => fanOut.batch(items, keys),
+  defer(capture, keys, items) {
+    // Which items share a body is known only when the call starts.
+    const [tokens, captured] = [keys.map((key) => tokenOf(key)), Array.from(items, (item) => capture(item))]
+    return (fanOut) =>
+      fanOut.batch(
+        captured.map((item) => item.decode()),
+        tokens.map((token) => ({ token })),
+      )
+  },
+}
+
+function keysOf<Item>(items: readonly Item[], options: BatchRequestOptions<Item>): RingKey[] {
+  if (!Array.isArray(items)) throw invalidCall('batch()', `takes an array of items, not ${shown(items)}`)
+  assertValues('batch()', options, batchChecks)
+  const keys: RingKey[] = []
+  for (const item of items) keys.push(options.key(item))
+  return keys
+}
+
+const mayDrop = (error: unknown): boolean => !isMistake(error)
+
 export function replicaRpc<Definition extends RequestDefinition>(
   source: ReplicaSource,
   definition: Definition,
 ): ReplicaRpc<Definition> {
-  const run = <Result>(
-    call: string,
-    options: CallOptions,
-    known: readonly string[],
-    defaultOp: OperationName,
-    work: (fanOut: FanOut) => Promise<Result>,
-  ): Promise<Result> =>
-    droppableIf(
-      (error) => !isMistake(error),
-      () => {
-        if (options !== NO_OPTIONS) {
-          assertKnownOptions(call, options, known)
-          assertValues(call, options, checks)
-        }
-        return new ReplicaCall(source, definition, operationOf(call, options.op ?? defaultOp), options).run(work)
-      },
-    )
+  const { queue, captureBody, monitor } = source
+
+  /** Starts a call, which holds its place in a lane until it settles. */
+  function start(operation: Operation, options: CallOptions, work: Work, lane?: Lane, weight = 0): Promise<unknown> {
+    const release = lane && (() => queue!.release(lane, weight))
+    try {
+      return new ReplicaCall(source, definition, operation, options).run(work, release)
+    } catch (error) {
+      release?.()
+      throw error
+    }
+  }
+
+  function startLater(operation: Operation, given: CallOptions, work: Work, weight: number): Promise<unknown> {
+    const { signal, withInstance, timeoutMs = DEFAULT_TIMEOUT_MS } = given
+    const headers = given.headers?.constructor === Object ? { ...given.headers } : given.headers
+    const untilMs = monitor.now() + timeoutMs
+    signal?.throwIfAborted()
+    return queue!.acquire(weight, timeoutMs, signal).then((lane) => {
+      const leftMs = Math.ceil(untilMs - monitor.now())
+      if (lane && leftMs > 0)
+        return start(operation, { signal, withInstance, headers, timeoutMs: leftMs }, work, lane, weight)
+      if (lane) queue!.release(lane, weight)
+      throw new RingError(
+        'WAIT_TIMED_OUT',
+        `${shown(definition.name)} was not sent: it waited ${timeoutMs} ms for earlier calls to replicas. Await some calls before making more, or raise timeoutMs`,
+      )
+    })
+  }
+
+  const run = <Target, Body>(kind: CallKind<Target, Body>, targetOf: () => Target, body: Body, options: CallOptions) =>
+    droppableIf(mayDrop, () => {
+      if (options !== NO_OPTIONS) {
+        assertKnownOptions(kind.call, options, kind.known)
+        assertValues(kind.call, options, checks)
+      }
+      const operation = operationOf(kind.call, options.op ?? kind.defaultOp)
+      source.assertOpen()
+      const target = targetOf()
+      const weight = 1 + kind.width(source, target)
+      const lane = queue?.tryAcquire(weight)
+      if (queue && !lane) return startLater(operation, options, kind.defer(captureBody!, target, body), weight)
+      return start(operation, options, (fanOut) => kind.send(fanOut, target, body), lane, weight)
+    })
+
   return {
-    quorum: (key: RingKey, body?: unknown, options: CallOptions = NO_OPTIONS) =>
-      run('quorum()', options, RESPONSE_OPTIONS, 'write-no-extend', (fanOut) => fanOut.quorum(key, body)),
-    all: (body?: unknown, options: CallOptions = NO_OPTIONS) =>
-      run('all()', options, RESPONSE_OPTIONS, 'read', (fanOut) => fanOut.all(body)),
-    instance: (id, ...[body, options = NO_OPTIONS]) =>
-      run('instance()', options, OPTIONS, 'reporting', (fanOut) => fanOut.instance(id, body)),
-    batch: (items, options = NO_OPTIONS as never) =>
-      run('batch()', options, BATCH_OPTIONS, 'write-no-extend', (fanOut) => {
-        if (!Array.isArray(items)) throw invalidCall('batch()', `takes an array of items, not ${shown(items)}`)
-        assertValues('batch()', options, batchChecks)
-        const keys: RingKey[] = []
-        for (const item of items) keys.push(options.key(item))
-        return fanOut.batch(items, keys)
-      }),
+    quorum: (key: RingKey, body?: unknown, options: CallOptions = NO_OPTIONS) => run(QUORUM, () => key, body, options),
+    all: (body?: unknown, options: CallOptions = NO_OPTIONS) => run(ALL, () => undefined, body, options),
+    instance: (id, ...[body, options = NO_OPTIONS]) => run(INSTANCE, () => id, body, options),
+    batch: (items, options = NO_OPTIONS as never) => run(BATCH, () => keysOf(items, options), items, options),
   } as ReplicaRpc<Definition>
 }

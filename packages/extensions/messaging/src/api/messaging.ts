@@ -289,8 +289,8 @@ export class Messaging implements MessagingMethods {
   }
 
   /** @internal Returns a stand-in for a body, which the requests of rings can send several times. */
-  captureBody(body: unknown): unknown {
-    return new CapturedBody(body)
+  captureBody(body: unknown): { decode(): unknown } {
+    return body instanceof CapturedBody ? body : new CapturedBody(body)
   }
 
   rpc<Definition extends RequestDefinition>(definition: Definition): Rpc<Definition>

@@ -68,6 +68,11 @@ export class CapturedBody {
   get sizeBytes(): number {
     return this.encoded.bytes.length
   }
+
+  /** Returns the value as its receiver would see it. */
+  decode(): unknown {
+    return decodeBody(this.encoded)
+  }
 }
 
 /** Decodes a body produced by {@link encodeBody}. Bytes are not copied. Throws ANSWER_INVALID for a malformed body. */
