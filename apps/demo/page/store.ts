@@ -77,10 +77,10 @@ function changeOf({ isStarted, change, keys }: StoreJson): string {
 
 /** Says why the store cannot serve or move keys, and what helps. */
 function troubleOf({ isStarted, ring, blockers, change, unreadable }: StoreJson, isSplit: boolean): string {
-  if (isStarted && !ring) return 'No member is running. Restart two, which is a quorum.'
+  if (isStarted && !ring) return 'No member is running. Restart one.'
   const reads = unreadable > 0 ? `No quorum for ${counted(unreadable, 'key')}: reads and writes fail. ` : ''
   if (isSplit && (reads !== '' || change?.isMoving)) return `${reads}Heal the network.`
   if (blockers.length > 0)
     return `${reads}The handover waits for ${list.format(blockers)}, whose data was only in memory. Going on may lose writes.`
-  return reads !== '' && ring!.picture.instances.length < 2 ? `${reads}Add or restart a member.` : reads
+  return reads
 }

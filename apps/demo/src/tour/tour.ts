@@ -29,7 +29,7 @@ export async function runTour(printer: Printer, settings: Settings): Promise<Tou
   await partition(cluster)
   await failures(cluster)
   await directReplication(printer, settings, gossipMs)
-  // Members join the store one at a time, so they do that while eve is away.
+  // Joining the store takes a while, so they do that while eve is away.
   const joining = Promise.all(cluster.members.filter(({ name }) => name !== 'eve').map(joinStore))
   const [joined] = await Promise.all([joining, leaveAndReturn(cluster)])
   const hasKeptWrites = await replicatedStore(cluster, joined)
