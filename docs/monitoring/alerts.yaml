@@ -98,7 +98,7 @@ groups:
           summary: Instances of the ring {{ $labels.name }} need to move data, and none is copied
           description: >-
             The page /rings/{{ $labels.name }} shows whose turn it is. Start any stopped instances, and look for
-            HEARSAY_RING_MOVE_FAILED in the logs.
+            HEARSAY_RING_WAITING and HEARSAY_RING_MOVE_FAILED in the logs.
 
       - alert: RingInstancesUnavailable
         expr: max by (job, name) (hearsay_ring_instances_unavailable) > 0
@@ -109,3 +109,25 @@ groups:
           description: >-
             Some keys have lacked a replica for 15 minutes. The page /rings/{{ $labels.name }} names the instances. Restart them, or
             forget those that will not return. A rollout that takes longer also triggers this alert.
+
+      - alert: RingCopiesTooFew
+        expr: max by (job, name) (hearsay_ring_copies_missing) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Each key of the ring {{ $labels.name }} has lost {{ $value }} of its copies
+          description: >-
+            Instances or a zone left 15 minutes ago, and were not replaced. Add instances, in the missing zone if the
+            ring has zones.
+
+      - alert: RingReplicasBehind
+        expr: >-
+          max by (job, name) (hearsay_ring_instances_behind) > 0
+          unless sum by (job, name) (increase(hearsay_ring_repairs_total[5m])) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: Replicas of the ring {{ $labels.name }} have missed writes, and are not catching up
+          description: >-
+            No repair has finished for 30 minutes. The page /rings/{{ $labels.name }} names the instances. Check their
+            logs, and their read and write hooks.

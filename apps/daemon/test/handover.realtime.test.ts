@@ -1,7 +1,8 @@
 // Goal: the commands show the moves of a ring with handover, and forget moves an instance's data first. Method: real
 // nodes on loopback, and a daemon that does not know the ring's definition.
 
-import { HandoverRing, ITEM_COUNT } from '@hearsay/test-kit/processes/handover-ring.ts'
+import { defineRequest } from '@hearsay/node'
+import { definition, HandoverRing, ITEM_COUNT } from '@hearsay/test-kit/processes/handover-ring.ts'
 import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { expect, it, onTestFinished } from 'vitest'
 import { command } from '../src/command.ts'
@@ -47,7 +48,9 @@ it(
     const { ring, seed, shown } = await stage(['a', 'b', 'c'])
     const resume = ring.pause()
     const joins = [ring.join('d')]
-    await soon(shown).toMatch(/^d is joining: [1-9]\d* items \(.+iB\) copied so far; d runs the move\.$/)
+    await soon(shown).toMatch(
+      /^d is joining: [1-9]\d* items \(.+iB\) copied so far, about \d+% done; d runs the move\.$/,
+    )
     joins.push(ring.join('e'), ring.join('f\u001b[2J'))
     await soon(shown).toMatch(/ Waiting for a turn: e and f\S+2J\.$/)
     const { status, out } = await run('doctor', seed)
@@ -58,6 +61,36 @@ it(
     resume()
     await Promise.all(joins)
     await soon(shown).toBe('No move is in progress.')
+  },
+  TEST_TIMEOUT_MS,
+)
+
+it(
+  'doctor and ring show a replica that is behind as a note, and too few copies as a warning',
+  async () => {
+    const { ring, seed, shown } = await stage(['a', 'b', 'c'])
+    const put = defineRequest<string>('put')
+    // c has no handler, so it misses the write.
+    for (const name of ['a', 'b'])
+      ring.nodes
+        .get(name)!
+        .rpc(put)
+        .handle((key) => void ring.data.get(name)!.set(key, { key, value: '' }))
+    const resume = ring.pause()
+    await ring.nodes.get('a')!.ring(definition).rpc(put).quorum('missed', 'missed')
+    // Once c has been notified, only its own member reports it.
+    const behindAt = (name: string) => ring.nodes.get(name)!.ring(definition).moveMetrics()!.status!.behind
+    await soon(() => ['a', 'c'].map(behindAt)).toEqual([[], ['c']])
+    expect(await shown()).toContain('Catching up on missed writes: c.')
+    const out = expect.stringContaining('note REPLICAS_BEHIND: In store, c is catching up')
+    expect(await run('doctor', seed)).toMatchObject({ status: 0, out })
+    resume()
+    await soon(shown).toBe('No move is in progress.')
+
+    for (const name of ['b', 'c']) await ring.nodes.get(name)!.ring(definition).leave()
+    await soon(shown).toContain('Each key has 1 of the 3 copies that it has had.')
+    const findings = (await run('doctor', seed)).out.match(/(error|warning) [A-Z_]+/g)
+    expect(findings).toEqual(['warning COPIES_TOO_FEW'])
   },
   TEST_TIMEOUT_MS,
 )

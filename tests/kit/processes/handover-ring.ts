@@ -6,7 +6,7 @@ interface Item {
   readonly value: string
 }
 
-const definition = defineRing('store', { replicationFactor: 3 })
+export const definition = defineRing('store', { replicationFactor: 3 })
 /** Timings that detect a crash within seconds, and tolerate a busy machine. */
 const tuning = { probe: { intervalMs: 400, timeoutMs: 200 }, gossip: { intervalMs: 100 } }
 /** Enough items for several batches of a move. */

@@ -52,7 +52,7 @@ it('Forget offers to accept the loss of data only after the move was blocked', a
   const consent = page.getByRole('checkbox', { name: /accept the loss/ })
   expect(await consent.count()).toBe(0)
   await page.getByRole('row', { name: /^<i>b/ }).getByRole('button', { name: 'Forget' }).click()
-  expect(await page.getByRole('alert').textContent()).toContain('unable to write their dataDir (<i>b, c)')
+  expect(await page.getByRole('alert').textContent()).toContain('stopped or unreachable (<i>b, c)')
   expect(ids()).toEqual(['<i>b', 'a', 'c'])
   expect(await accessibilityProblems(page)).toEqual([])
   await looking.picture('move-blocked')

@@ -20,6 +20,8 @@ const CONFLICT_MS = 60_000
 /** How long after a change of the members the health score may still be due to that change. */
 const SETTLING_MS = 60_000
 
+const RING_PROBLEMS: readonly string[] = ['HEARSAY_RING_WAITING', 'HEARSAY_RING_FEW_COPIES']
+
 const UNKNOWN_CAUSE = 'From here, a crash and a network partition look the same.'
 
 /** Returns the status of a page whose member has sent nothing since `receivedAtMs`. */
@@ -45,15 +47,16 @@ export function verdict(
   if (!node.joined) return notJoined(node, alive.length)
   const skews = node.problems?.filter(({ code }) => code === 'HEARSAY_CLOCK_SKEW') ?? []
   const links = node.problems?.filter(({ code }) => code === 'HEARSAY_LINK_BROKEN') ?? []
+  const rings = node.problems?.filter(({ code }) => RING_PROBLEMS.includes(code)) ?? []
   // It follows from the loss of other members, which the status names instead.
   const isolation = node.problems?.find(({ code }) => code === 'HEARSAY_MEMBER_ISOLATED')
   // Clock skew and broken links are only warnings, so that they cannot hide a failure: the skew may be remote, and
-  // links are relayed.
-  const problem = node.problems?.find((each) => each !== isolation && !skews.includes(each) && !links.includes(each))
+  // links are relayed. So are the problems of rings, which often follow from a failure.
+  const problem = node.problems?.find((each) => ![isolation, ...skews, ...links, ...rings].includes(each))
   const disputes = conflicts(members, events, nowMs)
   const warnings = [
     ...disputes.slice(0, 3).map(describeConflict),
-    ...[...links.slice(0, 3), ...skews.slice(0, 3)].map(({ message }) => sentence(message)),
+    ...[...rings.slice(0, 3), ...links.slice(0, 3), ...skews.slice(0, 3)].map(({ message }) => sentence(message)),
   ]
   if (problem) return { tone: 'bad', headline: 'This node needs attention', detail: sentence(problem.message) }
   const finding = node.findings?.[0]
@@ -87,6 +90,7 @@ export function verdict(
           : `${count(disputes.length)} members have name conflicts`,
       detail: `${otherFaults.trim()} Give each member a unique name.`,
     }
+  if (rings.length > 0) return { tone: 'warn', headline: 'A ring needs attention', detail: otherFaults.trim() }
   if (links.length > 0)
     return {
       tone: 'warn',

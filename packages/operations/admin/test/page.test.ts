@@ -38,7 +38,11 @@ describe('the cluster status', () => {
 
   const skew = { code: 'HEARSAY_CLOCK_SKEW', message: 'the clock of n1 is ahead' } as const
   const link = { code: 'HEARSAY_LINK_BROKEN', message: 'the link between n0 and n1 is broken' } as const
+  const copies = { code: 'HEARSAY_RING_FEW_COPIES', message: 'the ring keeps 1 of the 3 copies' } as const
+  const wait = { code: 'HEARSAY_RING_WAITING', message: 'the join waits for n1' } as const
   it.each([
+    ['A ring needs attention', 'warn', members('alive', 'alive'), { problems: [copies] }],
+    ['n2 is dead', 'bad', members('alive', 'alive', 'dead'), { problems: [wait] }],
     ['All 3 members are healthy', 'good', members('alive', 'alive', 'alive', 'left'), {}],
     ['Healthy, with no peers', 'calm', members('alive'), {}],
     ['n3 is suspected', 'warn', members('alive', 'alive', 'alive', 'suspect'), {}],

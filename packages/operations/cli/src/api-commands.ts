@@ -13,6 +13,7 @@ import type {
   TimelineJson,
 } from '@hearsay/admin/internal'
 import { describeMoves, reasons } from '@hearsay/admin/internal/client'
+import type { MoveStatus } from '@hearsay/ring'
 import { type Client, keyPath, RefusedError } from './client.ts'
 import { codecIds } from './codec-ids.ts'
 import { CommandError, exitCodes } from './errors.ts'
@@ -134,7 +135,7 @@ export async function ringList(client: Client, view: View): Promise<string> {
 export async function ringShow(client: Client, key: string, view: View): Promise<string> {
   const answer = await client.json<RingJson>(`/api/v1/rings/${encodeURIComponent(key)}`)
   if (view.json) return jsonLine(answer)
-  const moves = answer.handover ? `${printable(describeMoves(answer.handover).join(' '))}\n` : ''
+  const moves = answer.handover ? `${printable(describeMoves(completed(answer.handover)).join(' '))}\n` : ''
   return ringTable(answer, view.colour) + moves
 }
 
@@ -231,3 +232,9 @@ export async function lookup(
 
 /** The actions of `hearsay keys`. */
 export const keyActions = ['list', 'add', 'use', 'remove'] as const
+
+/** Adds the parts of a status that a daemon of release 0.3 does not report. */
+function completed(status: MoveStatus): MoveStatus {
+  const { move, behind = [], copies = { count: 0, most: 0 } } = status
+  return { ...status, behind, copies, ...(move && { move: { ...move, instances: move.instances ?? [move.instance] } }) }
+}

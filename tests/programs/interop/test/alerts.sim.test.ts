@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { lastWriterMap, register } from '@hearsay/kv'
-import { defineRing, type HearsayNode, type NodeOptions } from '@hearsay/node'
+import { defineRequest, defineRing, type HearsayNode, type NodeOptions } from '@hearsay/node'
 import { nightlyOnly } from '@hearsay/vitest-config/runs'
 import { afterEach, expect, it } from 'vitest'
 import { RecordedCluster } from '../src/recorded-metrics.ts'
@@ -82,6 +82,35 @@ it('no alert fires while a ring with handover grows and shrinks', () =>
     await cluster.minutes(1)
     await cluster.stop(members[3]!)
   }))
+
+it('RingCopiesTooFew fires when one of three instances leaves, and is not replaced', () =>
+  alertsAfter(
+    ['RingCopiesTooFew'],
+    async ([a, b, c]) => {
+      for (const node of [a!, b!, c!]) await cluster.finish(joinStore(node))
+      await cluster.stop(c!)
+    },
+    { minutes: 18 },
+  ))
+
+it('RingReplicasBehind fires when a replica has missed a write, and cannot store it', () =>
+  alertsAfter(
+    ['RingReplicasBehind'],
+    async ([a, b, c]) => {
+      const [store, put] = [defineRing('store', { replicationFactor: 3 }), defineRequest<string>('put')]
+      const items: string[] = []
+      for (const node of [a!, b!]) {
+        node.rpc(put).handle((item) => void items.push(item))
+        await cluster.finish(
+          node.ring(store).join({ keepOnLeave: false, handover: { read: () => items, write() {}, drop() {} } }),
+        )
+      }
+      const write = () => Promise.reject(new Error('the disk is full'))
+      await cluster.finish(c!.ring(store).join({ keepOnLeave: false, handover: { read: () => [], write, drop() {} } }))
+      await cluster.finish(a!.ring(store).rpc(put).quorum('key', 'item'))
+    },
+    { minutes: 38 },
+  ))
 
 it('RingInstancesUnavailable and RingMoveStuck fire when an instance cannot join, because two of three have crashed', () =>
   alertsAfter(

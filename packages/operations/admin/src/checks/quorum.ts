@@ -34,18 +34,33 @@ function quorumWithHandover({ view, moves }: RingFacts): Quorum | undefined {
   const without = (isLeftOut: (each: InstanceView) => boolean): RingFacts['view'] =>
     view.without(new Set(view.instances.filter(isLeftOut).map(({ id }) => id)))
   if (view.instances.every(isJoining)) return undefined
-  const holds = servesAllKeys(without((each) => isJoining(each) || isLeaving(each)))
+  const holds = hasMajorities(without((each) => isJoining(each) || isLeaving(each)))
   // Until a leave has finished, its instance still serves, so a quorum that is lost without it may hold with it.
   return !holds && view.instances.some(isLeaving) ? undefined : { reads: holds, writes: holds }
 }
 
 /** Whether every key has as many healthy ACTIVE replicas as the ring's clients need. */
-export function servesAllKeys(view: RingFacts['view']): boolean {
+export const servesAllKeys = (view: RingFacts['view']): boolean =>
+  holdsForAllKeys(view, (token) => succeeds(() => view.get({ token }, write)))
+
+/** The internal method of a `RingView` that returns a key's replicas, however few are available. */
+interface WithCandidates {
+  candidates(key: { readonly token: number }, operation: typeof write): readonly InstanceView[]
+}
+
+/** With `handover`, a quorum is a majority of the replicas that a key has, which may be fewer than the factor. */
+const hasMajorities = (view: RingFacts['view']): boolean =>
+  holdsForAllKeys(view, (token) => {
+    const replicas = (view as RingFacts['view'] & WithCandidates).candidates({ token }, write)
+    return 2 * replicas.filter((instance) => instance.serves(write)).length > replicas.length
+  })
+
+function holdsForAllKeys(view: RingFacts['view'], hasQuorum: (token: number) => boolean): boolean {
   // Testing the key just before each token of a failing instance finds any loss of quorum. Key 0 covers a ring with too
   // few instances.
   const failing = view.instances.filter((instance) => !instance.serves(write))
   const keys = [0, ...failing.flatMap(({ tokens }) => Array.from(tokens, (token) => (token - 1) >>> 0))]
-  return view.tokenCount > 0 && keys.every((each) => succeeds(() => view.get({ token: each }, write)))
+  return view.tokenCount > 0 && keys.every(hasQuorum)
 }
 
 function succeeds(lookup: () => unknown): boolean {

@@ -7,7 +7,7 @@ import type { MemberFacts, RingFacts } from './facts.ts'
 import { byUrgency, counted, type Finding, limited, type Quorum, type UnhealthyInstance } from './findings.ts'
 import { hasHandover, isEmpty } from './handover-marks.ts'
 import { memberFinder, possiblyRunning } from './member-finder.ts'
-import { checkMove, checkUnavailable, STOPPED_HOLDER_REMEDY } from './move-checks.ts'
+import { checkBehind, checkCopies, checkMove, checkUnavailable, STOPPED_HOLDER_REMEDY } from './move-checks.ts'
 import { checkPartitions, usesPartitions } from './partition-checks.ts'
 import { settingsGroups } from './published-settings.ts'
 import { describeQuorum, quorumOf, servesAllKeys } from './quorum.ts'
@@ -29,6 +29,8 @@ export function checkRings(rings: readonly RingFacts[], liveMembers: readonly Me
       [
         ...checkHealth(ring, rings, liveMembers),
         ...checkMove(ring),
+        ...checkBehind(ring),
+        ...checkCopies(ring),
         ...checkPartitions(ring),
         ...checkEmpty(ring),
         ...checkAddresses(ring),
@@ -175,8 +177,7 @@ function quorumRemedy(ring: RingFacts, failing: readonly InstanceView[]): string
 /** The settings of such a ring cannot be changed, and a running instance without data must not be restarted. */
 function quorumRemedyWithHandover(ring: RingFacts, failing: readonly InstanceView[]): string {
   if (failing.some((each) => isStale(ring, each) || !isEmpty(each))) return STOPPED_HOLDER_REMEDY
-  if (failing.length > 0) return 'Wait until these instances have copied their data. If they do not, check their logs.'
-  return lacksZones(ring) ? `Run instances in ${ring.reading.replicationFactor} zones.` : 'Start more instances.'
+  return 'Wait until these instances have copied their data. If they do not, check their logs.'
 }
 
 const quorumLost = (

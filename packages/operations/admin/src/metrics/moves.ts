@@ -20,11 +20,10 @@ const ofStatus = (read: (status: MoveStatus) => number | undefined): Read =>
 
 function turn({ status }: MoveMetrics): Sample[] {
   if (!status?.move) return []
-  const { kind, instance } = status.move
+  const { kind, instances } = status.move
+  const ids = new Set(instances.map((id) => (isLabelValue(id) ? id : OTHER)))
   // Prometheus reserves the label `instance` for the target.
-  return [
-    [{ kind: moveKinds.includes(kind) ? kind : OTHER, instance_id: isLabelValue(instance) ? instance : OTHER }, 1],
-  ]
+  return [...ids].map((id) => [{ kind: moveKinds.includes(kind) ? kind : OTHER, instance_id: id }, 1])
 }
 
 export const moveMetrics: readonly Definition[] = [
@@ -34,6 +33,11 @@ export const moveMetrics: readonly Definition[] = [
     ofMoves(({ movesCompleted, movesAborted }) =>
       byLabel('outcome', { completed: movesCompleted, aborted: movesAborted }),
     ),
+  ),
+  counter(
+    'hearsay_ring_repairs_total',
+    'Repairs that the instances of this node have completed in a ring',
+    ofMoves(({ repairsCompleted }) => [[{}, repairsCompleted]]),
   ),
   counter(
     'hearsay_ring_moved_items_total',
@@ -47,7 +51,7 @@ export const moveMetrics: readonly Definition[] = [
   ),
   gauge(
     'hearsay_ring_move_in_progress',
-    '1 for the move that has the turn in a ring, by kind and instance',
+    '1 for each instance of the move that has the turn in a ring, by kind',
     ofMoves(turn),
   ),
   gauge(
@@ -61,6 +65,11 @@ export const moveMetrics: readonly Definition[] = [
     ofStatus(({ move }) => move?.progress?.bytes),
   ),
   gauge(
+    'hearsay_ring_move_done_ratio',
+    'Estimated share that is done of the move that this node runs in a ring, from 0 to 1',
+    ofStatus(({ move }) => move?.progress?.share),
+  ),
+  gauge(
     'hearsay_ring_instances_waiting',
     'Instances of a ring that wait for their turn to copy data',
     ofStatus(({ waiting }) => waiting.length),
@@ -69,5 +78,20 @@ export const moveMetrics: readonly Definition[] = [
     'hearsay_ring_instances_unavailable',
     'Instances of a ring that have keys, and are stopped or lack their data',
     ofStatus(({ unavailable }) => unavailable.length),
+  ),
+  gauge(
+    'hearsay_ring_instances_behind',
+    'Running instances of a ring that this node knows to be catching up on missed writes',
+    ofStatus(({ behind }) => behind.length),
+  ),
+  gauge(
+    'hearsay_ring_copies',
+    'Copies that each key of a ring has',
+    ofStatus(({ copies }) => (copies.most > 0 ? copies.count : undefined)),
+  ),
+  gauge(
+    'hearsay_ring_copies_missing',
+    'Copies that each key of a ring has had, and no longer has',
+    ofStatus(({ copies }) => (copies.most > 0 ? copies.most - copies.count : undefined)),
   ),
 ]

@@ -179,14 +179,20 @@ const rings: Readonly<Record<string, Schema>> = {
     'move?': object({
       kind: oneOf('join', 'leave', 'refill', 'spread'),
       instance: meaning(text, 'The instance whose turn it is'),
+      instances: meaning(listOf(text), 'That instance, and those that join or leave with it'),
       member: meaning(text, 'The member that runs the move'),
       'progress?': meaning(
-        object({ items: count, bytes: count }),
+        object({ items: count, bytes: count, 'share?': meaning(share, 'Estimated share that is done') }),
         'Copied so far; absent if that member does not respond',
       ),
     }),
     waiting: meaning(listOf(text), 'Running instances that wait for their turn to join or to refill'),
     unavailable: meaning(listOf(text), 'Instances that have keys, and are stopped or lack their data'),
+    behind: meaning(listOf(text), 'Running instances that may lack acknowledged writes, until they have repaired them'),
+    copies: meaning(
+      object({ count, most: count }),
+      'The copies that each key has, and the most that it has had; both 0 if unknown',
+    ),
   }),
   Instance: object({
     ...instance,

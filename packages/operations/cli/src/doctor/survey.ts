@@ -76,15 +76,18 @@ export async function takeSurvey(connection: Connection, namedRings: readonly st
 
 /**
  * Returns the status of a ring's moves. Only the member that runs a move knows its progress, and a member without data
- * may not know the unavailable instances yet.
+ * may not know the unavailable instances or the copies yet. Each member knows which of its own instances are behind.
  */
 function movesIn(views: Survey['views'], key: string): MoveStatus | undefined {
   const reports = views.flatMap(({ moves }) => moves?.get(key) ?? [])
-  return (
+  const status =
     reports.find(({ move }) => move?.progress) ??
     reports.find(({ unavailable }) => unavailable.length > 0) ??
     reports[0]
-  )
+  if (!status) return undefined
+  const behind = new Set(reports.flatMap((report) => report.behind)).difference(new Set(status.unavailable))
+  const { copies } = [status, ...reports].find((report) => report.copies.most > 0) ?? status
+  return { ...status, behind: [...behind].sort(), copies }
 }
 
 function noAnswer(seeds: readonly string[], silences: Survey['silences']): CommandError {

@@ -43,6 +43,12 @@ it('the metrics and the JSON of a ring show the move, its progress and who waits
   )
   const handover = { move: { kind: 'join', instance: 'd', progress: { items: expect.any(Number) } }, waiting: ['e'] }
   for (const path of ['/rings/store', '/api/v1/rings/store']) expect(await json(path)).toMatchObject({ handover })
+  const shares: number[] = []
+  for (let line: string | undefined = ''; line !== undefined; await cluster.wait(500)) {
+    line = (await metrics(joiner)).find((each) => each.startsWith('hearsay_ring_move_done_ratio'))
+    if (line) shares.push(Number(line.split(' ')[1]))
+  }
+  expect(shares.filter((share) => share > 0 && share < 1)).not.toEqual([])
 
   await cluster.finish(Promise.all(joins))
   expect(await metrics(joiner)).toContain('hearsay_ring_moves_total{name="store",outcome="completed"} 1')
@@ -52,11 +58,14 @@ it('the metrics and the JSON of a ring show the move, its progress and who waits
   expect(await metrics(stores[0]!)).toContain('hearsay_ring_instances_unavailable{name="store"} 1')
 })
 
-it('the checks find no fault while several instances wait for their turn', async () => {
-  const { cluster, json, findings, slow } = await filled(['a', 'b', 'c'])
+it('the checks find no fault while several instances join together, and the metrics name them all', async () => {
+  const { cluster, stores, metrics, json, findings, slow } = await filled(['a', 'b', 'c'])
   const joins = Promise.all(['d', 'e', 'f'].map((name) => cluster.join(name, slow)))
   await cluster.wait(1500)
-  expect((await json('/api/v1/rings/store')).states).toEqual({ ACTIVE: 3, JOINING: 1, PENDING: 2 })
+  expect((await json('/api/v1/rings/store')).states).toEqual({ ACTIVE: 3, JOINING: 3 })
+  const { instances } = (await json('/api/v1/rings/store')).handover.move
+  expect(instances.toSorted()).toEqual(['d', 'e', 'f'])
+  expect((await metrics(stores[0]!)).filter((line) => line.includes('move_in_progress'))).toHaveLength(3)
   expect(await findings()).toEqual([])
   await cluster.finish(joins, 120_000)
 })
@@ -92,4 +101,29 @@ it('the checks report a lost quorum while two replicas of a key restore their da
   await cluster.wait(5000)
   const remedy = expect.stringContaining('Wait until these instances have copied their data')
   expect(await findings()).toMatchObject([{ code: 'QUORUM_LOST', remedy }])
+})
+
+it('the metrics and the JSON show a replica that is behind until it has repaired, which is no fault', async () => {
+  const { cluster, stores, metrics, json, findings, slow } = await filled(['a', 'b'])
+  const kept = { keepOnLeave: true, data: new Map() }
+  await cluster.kill(await cluster.finish(cluster.join('c', kept)))
+  await cluster.finish(cluster.write('missed'))
+  const restarted = await cluster.finish(cluster.join('c', { ...kept, ...slow }))
+  expect(await metrics(restarted)).toContain('hearsay_ring_instances_behind{name="store"} 1')
+  expect((await json('/api/v1/rings/store')).handover.behind).toEqual(['c'])
+  expect(await findings()).toEqual([])
+  await cluster.wait(60_000)
+  expect(await metrics(restarted)).toContainEqual(expect.stringMatching(/^hearsay_ring_repairs_total\S+ [1-9]/))
+  for (const member of [restarted, stores[0]!])
+    expect(await metrics(member)).toContain('hearsay_ring_instances_behind{name="store"} 0')
+})
+
+it('a ring that has shrunk to one instance has its quorum, and too few copies', async () => {
+  const { cluster, stores, metrics, json, findings } = await filled(['a', 'b', 'c'])
+  for (const { ring } of stores.slice(1)) await cluster.finish(ring.leave())
+  expect((await json('/api/v1/rings/store')).handover.copies).toEqual({ count: 1, most: 3 })
+  expect(await metrics(stores[0]!)).toEqual(
+    expect.arrayContaining(['hearsay_ring_copies{name="store"} 1', 'hearsay_ring_copies_missing{name="store"} 2']),
+  )
+  expect(await findings()).toEqual([])
 })
