@@ -66,7 +66,7 @@ it(
 )
 
 it(
-  'doctor and ring show a replica that is behind as a note, and too few copies as a warning',
+  'doctor and ring show a replica that is behind, and doctor finds no fault',
   async () => {
     const { ring, seed, shown } = await stage(['a', 'b', 'c'])
     const put = defineRequest<string>('put')
@@ -86,11 +86,6 @@ it(
     expect(await run('doctor', seed)).toMatchObject({ status: 0, out })
     resume()
     await soon(shown).toBe('No move is in progress.')
-
-    for (const name of ['b', 'c']) await ring.nodes.get(name)!.ring(definition).leave()
-    await soon(shown).toContain('Each key has 1 of the 3 copies that it has had.')
-    const findings = (await run('doctor', seed)).out.match(/(error|warning) [A-Z_]+/g)
-    expect(findings).toEqual(['warning COPIES_TOO_FEW'])
   },
   TEST_TIMEOUT_MS,
 )

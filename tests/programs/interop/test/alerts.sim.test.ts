@@ -88,6 +88,8 @@ it('RingCopiesTooFew fires when one of three instances leaves, and is not replac
     ['RingCopiesTooFew'],
     async ([a, b, c]) => {
       for (const node of [a!, b!, c!]) await cluster.finish(joinStore(node))
+      // Only copies that have lasted for a minute are missed.
+      await cluster.minutes(2)
       await cluster.stop(c!)
     },
     { minutes: 18 },

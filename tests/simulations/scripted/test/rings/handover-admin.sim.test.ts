@@ -120,6 +120,8 @@ it('the metrics and the JSON show a replica that is behind until it has repaired
 
 it('a ring that has shrunk to one instance has its quorum, and too few copies', async () => {
   const { cluster, stores, metrics, json, findings } = await filled(['a', 'b', 'c'])
+  // Only copies that have lasted for a minute are missed.
+  await cluster.wait(61_000)
   for (const { ring } of stores.slice(1)) await cluster.finish(ring.leave())
   expect((await json('/api/v1/rings/store')).handover.copies).toEqual({ count: 1, most: 3 })
   expect(await metrics(stores[0]!)).toEqual(
