@@ -252,6 +252,9 @@ export class Holder implements Target {
     const [before, layout] = [record.layout, this.link.layout ?? null]
     record.layout = layout
     if (!isSameVersion(before, layout)) Object.assign(record, { vote: NO_VOTE, seal: 'none' })
+    // A founder of release 0.3 gave a seat to each instance with data from before the layout.
+    if (layout && !before && record.mustSpread && record.isKept && this.seat?.since === 0)
+      record.filled ??= { lineage: layout.lineage, since: 0 }
     if (before && record.filled?.lineage === before.lineage && layout?.lineage !== before.lineage) {
       record.mustSpread = true
       record.filled = null

@@ -65,6 +65,8 @@ export class MovingInstance {
   #stopRoutine = new AbortController()
   #routine: Promise<unknown> = Promise.resolve()
   #shown: string | undefined
+  /** When the instance would have founded the ring, if it had `mayFound`. */
+  #ringlessSinceMs: number | undefined
   /** The drop whose failure will be reported, although the routine does not wait for it. */
   #watchedDrop: Promise<void> | undefined
   /** Set when the last instance of a ring leaves, and its data ends with its process. */
@@ -190,9 +192,9 @@ export class MovingInstance {
   async #acquire(signal: AbortSignal): Promise<void> {
     const [link, { holder }] = [this.#link, this]
     const { system } = link.host
-    const [startMs, subject] = [system.now(), `join ${holder.id}`]
+    const subject = `join ${holder.id}`
     try {
-      for (let untilMs = startMs + JOIN_STALL_MS; !this.hasKeys;) {
+      for (let untilMs = system.now() + JOIN_STALL_MS; !this.hasKeys;) {
         signal.throwIfAborted()
         this.#volume.reset()
         await this.#show(InstanceState.PENDING)
@@ -200,7 +202,7 @@ export class MovingInstance {
         if (link.layout && (await this.#isAbandoned(link.layout))) link.set(undefined)
         // The tombstone of an earlier process hides the entry and its tokens until the next heartbeat.
         const hasTokens = this.#ownSeat().tokens.length > 0
-        const obstacle = link.layout || !hasTokens ? undefined : await this.#found(startMs)
+        const obstacle = link.layout || !hasTokens ? undefined : await this.#found()
         if (link.layout && !this.hasKeys)
           await this.#fill(link.layout, signal).catch((error: unknown) => this.#waitForEndings(error))
         if (this.hasKeys) break
@@ -307,7 +309,7 @@ export class MovingInstance {
   }
 
   /** Founds the ring, or resolves with what keeps this instance from doing so. */
-  async #found(startMs: number): Promise<string | undefined> {
+  async #found(): Promise<string | undefined> {
     const [link, { holder }] = [this.#link, this]
     const { host, endings } = link
     const { replicationFactor, zoneAwareness, mayFound } = this.#settings
@@ -341,7 +343,9 @@ export class MovingInstance {
           1,
         )
     })
-    if (!isAsking || host.system.now() - startMs < UNSTATED_WAIT_MS) return undefined
+    if (!isAsking) return undefined
+    this.#ringlessSinceMs ??= host.system.now()
+    if (host.system.now() - this.#ringlessSinceMs < UNSTATED_WAIT_MS) return undefined
     throw new RingError(
       'OPTION_INVALID',
       `mayFound: ${shown(holder.id)} has found no ring ${link.key}, and cannot tell a first start from volumes that are late: ${NAME_FOUNDER}`,

@@ -359,7 +359,7 @@ export class PlacedCall {
     const link = this.#link
     if (this.#isRecovering) return
     this.#isRecovering = true
-    const before = this.#placement
+    const before = link.placement
     await link.refresh()
     const graceMs = Math.min(this.#request.startedAtMs + GRACE_MS - link.host.system.now(), this.#leftMs)
     const mayWait = (this.#hasStopped || !this.#hasSent) && graceMs > RETRY_MS

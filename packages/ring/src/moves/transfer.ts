@@ -13,6 +13,8 @@ import { STALLED_HOOK_MS, type TimedHooks } from './timed-hooks.ts'
 export const STALLED_READ_MS = 5000
 /** Interval at which a transfer that waits checks whether it is still wanted. */
 const POLL_MS = 1000
+/** The pause after a batch of a repair, as a fraction of the time that the batch took. */
+const REST_SHARE = 0.5
 
 /** The instance that receives the items. */
 export interface Target {
@@ -30,7 +32,7 @@ export interface TransferOptions {
   readonly layout: Layout
   /** Aborts when the layout changes. */
   readonly signal: AbortSignal
-  /** Whether it rests after each batch for as long as the batch took. */
+  /** Whether it rests after each batch so that a repair leaves time for requests. */
   readonly isPaced: boolean
   /** Returns whether other sources can take the place of this one. */
   isReplaceable(): boolean
@@ -169,6 +171,6 @@ export class Transfer {
   async #rest(startMs: number): Promise<void> {
     const { system } = this.#target.link.host
     const { isPaced, signal } = this.#options
-    if (isPaced) await pause(system, Math.min(system.now() - startMs, POLL_MS), signal, false)
+    if (isPaced) await pause(system, Math.min(REST_SHARE * (system.now() - startMs), POLL_MS), signal, false)
   }
 }
