@@ -1,7 +1,8 @@
 /** Connects the moves of a member's rings to its memberlist and its messaging. */
 import type { ProblemLogger } from '@hearsay/runtime'
-import { advertises, runsHearsay } from '@hearsay/runtime/internal'
+import { advertises, runsHearsay, type TimeLimit } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
+import { markOfMember } from '../instances/marks.ts'
 import type { MemberDeathWatch, WatchDeathsOptions } from '../members/watch-deaths.ts'
 import type { MovesHost, SeedList } from '../moves/host.ts'
 import { type InstanceRequest, type MemberRequest, MOVES_REQUEST } from '../moves/protocol.ts'
@@ -21,6 +22,8 @@ export const MAX_WITNESSED_RINGS = 1024
  */
 const FOUND_WITHIN_MS = 12_000
 const FOUND_ON_LOOPBACK_MS = 3000
+/** How long a leave waits for replicas to take its last reports. */
+const LAST_REPORT_MS = 500
 const LOOPBACK = /^(127\.|\[::1\])/
 
 /** What rings use of a member's `Seeds`. */
@@ -77,6 +80,12 @@ export class MemberMoves {
     return [...this.#rings.values()].flatMap((ring) => ring.problems())
   }
 
+  /** Tells the replicas of the writes that they have missed, before the member ends. */
+  async reportMisses(limit: TimeLimit): Promise<void> {
+    const reports = [...this.#rings.values()].flatMap((ring) => ring.reportMisses())
+    if (reports.length > 0) await limit.part(LAST_REPORT_MS).allows(Promise.all(reports))
+  }
+
   close(): void {
     for (const ring of this.#rings.values()) ring.close()
   }
@@ -94,7 +103,14 @@ export class MemberMoves {
       isDead: (instance) => deaths.isDead(instance),
       memberOf: (instance) => (deaths.isDead(instance) ? undefined : deaths.hearsayMemberOf(instance)),
       isLive: (member) => cluster.member(member)?.isLive ?? false,
-      isAddressInUse: (address) => live().some((member) => member.address === address),
+      isAddressInUse: (instance) => {
+        const former = cluster.member(deaths.hearsayMemberOf(instance) ?? '')?.address
+        // A member that is no longer listed can be recognized by the mark, if the instance was named after it.
+        const wasAt = (address: string): boolean => markOfMember({ name: instance.id, address }) === instance.memberMark
+        return live().some(
+          ({ address }) => address === instance.address || address === former || (!former && wasAt(address)),
+        )
+      },
       members: () =>
         live()
           .filter(({ incarnation }) => runsHearsay(incarnation))

@@ -330,6 +330,7 @@ export class MemberRings {
     if (this.#calls.hasWaiting)
       await limit.part(limit.atMost(2 * WAITING_CALLS_MS) / 2).run((signal) => this.#calls.whenEmpty(signal))
     const results = await Promise.allSettled(this.#rings.all().map((ring) => leaveRing(ring, limit)))
+    await this.#moves?.reportMisses(limit)
     for (const result of results) if (result.status === 'rejected') throw result.reason
   }
 

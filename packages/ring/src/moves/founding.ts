@@ -49,8 +49,10 @@ export function doubtOfSeeds({ host, endings: { lists } }: RingLink): string | u
   const remedy = 'If no other instance has data, pass mayFound: true to join()'
   const unjoined = lists?.flatMap((list) => list.unjoined) ?? []
   if (lists === undefined) return 'DNS has not answered for its seeds. Check the DNS server'
-  if (lists.length > 0 && lists.every(({ addresses }) => addresses.length === 0))
-    return `its seed ${lists[0]!.seed} lists no address. In Kubernetes, set publishNotReadyAddresses: true in the Service. ${remedy}`
+  // A lookup that fails looks like an empty list.
+  const empty = lists.find(({ addresses }) => addresses.length === 0)
+  if (empty)
+    return `its seed ${empty.seed} lists no address. In Kubernetes, set publishNotReadyAddresses: true in the Service. ${remedy}`
   // mutant: list-has-joined
   if (unjoined.length > 0)
     return `its seeds list addresses that have not joined its cluster (${named(unjoined)}). Check the network, the label and the encryption keys. ${remedy}`

@@ -56,7 +56,7 @@ export class Holder implements Target {
   readonly #running = new Map<Promise<unknown>, { readonly startMs: number; readonly request: Revocable }>()
   /** Aborts when the layout changes. */
   #epoch = new AbortController()
-  #pull: { readonly pull: Pull; readonly absent: string; readonly outcome: Promise<PullOutcome> } | undefined
+  #pull: { readonly pull: Pull; absent: string | undefined; readonly outcome: Promise<PullOutcome> } | undefined
   #drop: Promise<void> | undefined
   #saving: Promise<void> = Promise.resolve()
   #savedText: string | undefined
@@ -342,6 +342,8 @@ export class Holder implements Target {
       const isRunning = this.link.pause(PULL_WAIT_MS, ended.signal).then((): PullOutcome => ({ outcome: 'running' }))
       const outcome = await Promise.race([this.#pull.outcome, isRunning]).finally(() => ended.abort())
       if (outcome.outcome === 'done') await this.save()
+      // The driver decides whether to try again.
+      if (outcome.outcome === 'failed' && this.#pull?.pull === pull) this.#pull.absent = undefined
       return { ...outcome, ...pull.progress, ...this.#pullState(pull) }
     },
     read: async (request) => {

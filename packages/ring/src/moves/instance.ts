@@ -141,16 +141,18 @@ export class MovingInstance {
         if (holder.hasData) await this.#removals.removeStopped(signal)
         // A kept entry that is LEAVING means that its instance has stopped, and callers would skip it.
         const onTurn = (): void => void (holder.record.isKept || this.#show(InstanceState.LEAVING))
-        await this.#awaitJoiners(signal)
-        await runMove(link, {
-          kind: 'leave',
-          id: holder.id,
-          isOwn: true,
-          isNeeded,
-          onTurn,
-          stallMs: LEAVE_STALL_MS,
-          signal,
-        })
+        // The others may have left meanwhile, and made this instance the last.
+        do
+          await runMove(link, {
+            kind: 'leave',
+            id: holder.id,
+            isOwn: true,
+            isNeeded,
+            onTurn,
+            stallMs: LEAVE_STALL_MS,
+            signal,
+          })
+        while (await this.#awaitJoiners(signal))
       }
     } catch (error) {
       holder.isLeaving = false
@@ -193,6 +195,7 @@ export class MovingInstance {
     const [link, { holder }] = [this.#link, this]
     const { system } = link.host
     const subject = `join ${holder.id}`
+    let wasFirstStart: boolean | undefined
     try {
       for (let untilMs = system.now() + JOIN_STALL_MS; !this.hasKeys;) {
         signal.throwIfAborted()
@@ -215,6 +218,9 @@ export class MovingInstance {
         const isFirstStart =
           link.endings.lists?.every(({ unjoined }) => unjoined.length === 0) &&
           obstaclesToFounding(link, holder.id).length === 0
+        // Members that DNS has just listed get the whole time to join.
+        if (wasFirstStart && !isFirstStart) link.waits.end(subject)
+        wasFirstStart = isFirstStart
         if (obstacle || link.endings.isPending)
           link.waits.note(subject, message, isFirstStart ? FOUNDING_REPORT_MS : undefined)
         await link.pause(MIN_PAUSE_MS + BUSY_MS * system.random(), signal)
@@ -449,15 +455,16 @@ export class MovingInstance {
   }
 
   /** The only instance of a ring waits for one that is joining, as in a deploy that starts the new process first. */
-  async #awaitJoiners(signal: AbortSignal | undefined): Promise<void> {
+  async #awaitJoiners(signal: AbortSignal | undefined): Promise<boolean> {
     const link = this.#link
     const untilMs = link.host.system.now() + LEAVE_STALL_MS
     const isJoiner = ({ id, state }: InstanceView): boolean =>
-      id !== this.holder.id && state === 'PENDING' && link.routeTo(id) !== undefined
+      id !== this.holder.id && (state === 'PENDING' || state === 'JOINING') && link.routeTo(id) !== undefined
     const isAlone = (): boolean => this.holder.hasData && !this.#hasSuccessor(link.layout!)
     const mayWait = (): boolean => !signal?.aborted && link.host.system.now() < untilMs
     while (isAlone() && link.layout!.seats.length === 1 && link.host.view().instances.some(isJoiner) && mayWait())
       await link.pause(MIN_PAUSE_MS, signal)
+    return this.holder.hasData && !isAlone()
   }
 
   #show(state: number): Promise<void> {

@@ -53,7 +53,7 @@ export class MissedWrites {
       lastAtMs: atMs,
     }))
     misses.lastAtMs = Math.max(misses.lastAtMs, atMs)
-    if (!this.#isClosed) this.#disarm ??= this.#link.host.system.arm(RETRY_MS, () => this.#sendAll(), false)
+    if (!this.#isClosed) this.#disarm ??= this.#link.host.system.arm(RETRY_MS, () => this.sendAll(), false)
     return misses
   }
 
@@ -62,13 +62,14 @@ export class MissedWrites {
     for (const [at, isMissed] of parts.entries()) all[at]! |= isMissed
   }
 
-  #sendAll(): void {
+  /** Sends the reports now. Returns those that are under way. */
+  sendAll(): Promise<void>[] {
     const batch = [...this.#unsent]
+    this.#disarm?.()
     this.#disarm = undefined
     this.#unsent.clear()
-    for (const [id, misses] of batch)
-      if (this.#inFlight.has(id)) this.#add(id, misses)
-      else void this.#send(id, misses)
+    for (const [id, misses] of batch) if (this.#inFlight.has(id)) this.#add(id, misses)
+    return batch.flatMap(([id, misses]) => (this.#inFlight.has(id) ? [] : this.#send(id, misses)))
   }
 
   async #send(id: string, misses: Misses): Promise<void> {

@@ -287,7 +287,10 @@ class Mover {
       assertMayGoOn: () => this.#assertMayGoOn(),
       onProgress: () => (this.#progressAtMs = link.host.system.now()),
       onStall: ({ hook, instance }) =>
-        this.#noteWait(`the hook handover.${hook} of ${instance} has not returned`, STALL_REPORT_MS),
+        this.#noteWait(
+          `the hook handover.${hook} of ${instance}${hook === 'read' ? ', or a request handler that it waits for,' : ''} has not returned`,
+          STALL_REPORT_MS,
+        ),
       failure: (reason) => this.#error('MOVE_FAILED', `${reason}. Fix the hook, and try again`),
     })
   }

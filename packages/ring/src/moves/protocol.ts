@@ -79,7 +79,7 @@ export type State = 'serving' | 'starting' | 'empty'
 export type PullOutcome =
   | { readonly outcome: 'running' | 'done' | 'empty' }
   | { readonly outcome: 'blocked'; readonly missing: readonly string[] }
-  | { readonly outcome: 'failed'; readonly reason: string }
+  | { readonly outcome: 'failed'; readonly reason: string; readonly isOfWrite?: boolean }
 
 export interface PullState {
   /** Whether a hook is at work, which counts as progress. */

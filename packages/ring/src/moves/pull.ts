@@ -76,6 +76,8 @@ export class Pull {
   /** Never rejects. A move stops at the first copy that lacks sources, while a repair makes all the others. */
   async run(copies: readonly Copy[]): Promise<PullOutcome> {
     const { move } = this.#layout
+    // A hook that has thrown in an earlier run gets another chance.
+    for (const [id, reason] of this.#dismissed) if (typeof reason === 'object') this.#dismissed.delete(id)
     for (;;) {
       const obstacle = this.#obstacle(copies)
       if (obstacle && move) return obstacle
@@ -91,7 +93,9 @@ export class Pull {
       const results = await Promise.allSettled(Array.from({ length: move ? MAX_SOURCES : 1 }, work))
       const failure = results.find((result) => result.status === 'rejected')?.reason
       if (failure)
-        return failure instanceof WriteFailure ? { outcome: 'failed', reason: failure.message } : { outcome: 'running' }
+        return failure instanceof WriteFailure
+          ? { outcome: 'failed', reason: failure.message, isOfWrite: true }
+          : { outcome: 'running' }
     }
   }
 

@@ -30,7 +30,8 @@ export class Repair {
   #running: KeyRanges | undefined
   /** When the latest repair of all keys began. It covers every earlier miss. */
   #fullStartMs = Number.NEGATIVE_INFINITY
-  #isFullDue = false
+  /** The keys that the daily repair has yet to compare. */
+  #unverified = KeyRanges.none
   #disarm: Disarm | undefined
   #disarmFull: Disarm | undefined
   #isClosed = false
@@ -74,7 +75,7 @@ export class Repair {
 
   #scheduleFull(delayMs: number): void {
     const onDue = (): void => {
-      this.#isFullDue = true // mutant: daily-repair
+      this.#unverified = KeyRanges.all // mutant: daily-repair
       this.#schedule(DELAY_MS)
       this.#scheduleFull(FULL_REPAIR_MS)
     }
@@ -85,13 +86,15 @@ export class Repair {
     const { link, id } = this.#target
     const { system } = link.host
     this.#disarm = undefined
-    if (this.#pending.isEmpty && !this.#isFullDue) return
+    if (this.#pending.isEmpty && this.#unverified.isEmpty) return
     const signal = this.#replica.repairSignal()
     if (signal === undefined) return this.#schedule(DELAY_MS)
     const [placement, startMs, known] = [link.placement!, system.now(), this.#pending]
-    const keys = this.#isFullDue ? KeyRanges.all : known
-    if (keys.share === 1 && known.share === 1) this.#fullStartMs = startMs
+    const unverified = this.#unverified
+    const keys = known.union(unverified)
+    if (known.share === 1) this.#fullStartMs = startMs
     this.#running = known
+    this.#unverified = KeyRanges.none
     this.#pending = KeyRanges.none
     const copies = repairsOf(placement, id, keys)
     const pull = new Pull(this.#target, placement.layout, signal)
@@ -99,7 +102,7 @@ export class Repair {
     if (outcome.outcome === 'failed') this.#replica.onFailure(outcome.reason)
     const unfinished = pull.unfinished(copies)
     if (unfinished.isEmpty) link.counters.repairsCompleted++
-    this.#isFullDue &&= keys !== KeyRanges.all || !unfinished.without(known).isEmpty
+    this.#unverified = this.#unverified.union(unfinished.within(unverified))
     this.#pending = this.#pending.union(unfinished.within(known))
     this.#running = undefined
     const restMs = Math.min(REST_FACTOR * (system.now() - startMs), MAX_REST_MS)

@@ -181,6 +181,10 @@ export class RingMoves {
     return this.#link.waits.problems()
   }
 
+  reportMisses(): Promise<void>[] {
+    return this.#link.missed.sendAll()
+  }
+
   close(): void {
     this.#link.missed.close()
   }

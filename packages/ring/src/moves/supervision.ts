@@ -9,6 +9,9 @@ import type { Progress, PullState } from './protocol.ts'
 const RETRY_MS = 250
 /** How long a move waits for further targets to stall before it decides whether it can do without them. */
 const STALLS_TOGETHER_MS = 1000
+/** How long a leave retries a hook that throws before it does without the target, and before it fails. */
+const BRIEF_FAILURE_MS = 5000
+const MAX_FAILURE_MS = 10_000
 
 /** The move cannot go on without these instances. */
 export class Blocked extends Error {
@@ -39,11 +42,16 @@ export async function superviseCopies(link: RingLink, placement: Placement, driv
   const progress = new Map<string, Progress>()
   /** Since when each target's own hook has been reported as stalled. */
   const stalledSince = new Map<string, number>()
+  const failingSince = new Map<string, number>()
 
   function isDispensable(id: string): boolean {
     const now = link.host.system.now()
     if (now - stalledSince.getOrInsert(id, now) < STALLS_TOGETHER_MS || move.kind !== 'leave') return false
-    return missingTargets(placement, [...absent, ...stalledSince.keys()]).length === 0
+    return canDoWithout(stalledSince)
+  }
+
+  function canDoWithout(targets: ReadonlyMap<string, number>): boolean {
+    return missingTargets(placement, [...absent, ...targets.keys()]).length === 0
   }
 
   function record(id: string, status: Progress): void {
@@ -73,11 +81,20 @@ export async function superviseCopies(link: RingLink, placement: Placement, driv
         continue
       }
       if (status.isInHook || status.bytes > progress.get(id)!.bytes) driver.onProgress()
+      if (status.bytes > progress.get(id)!.bytes) failingSince.delete(id)
       record(id, status.outcome === 'done' ? { ...status, share: 1 } : status)
       if (status.stalled?.instance !== id) stalledSince.delete(id)
       else if (isCompanion || isDispensable(id)) return false // mutant: stalled-target
       if (status.stalled) driver.onStall(status.stalled)
       if (status.outcome === 'blocked') throw new Blocked(status.missing)
+      if (status.outcome === 'failed' && move.kind === 'leave') {
+        // The process may be about to exit with the data, so a leave outlasts a brief failure, or does without the target.
+        const failingMs = link.host.system.now() - failingSince.getOrInsert(id, link.host.system.now())
+        if (failingMs >= BRIEF_FAILURE_MS && status.isOfWrite && canDoWithout(failingSince)) return false
+        if (failingMs >= MAX_FAILURE_MS) throw driver.failure(status.reason)
+        await link.pause(RETRY_MS, driver.signal)
+        continue
+      }
       if (status.outcome === 'failed' && !isCompanion) throw driver.failure(status.reason)
       if (status.outcome !== 'running') return status.outcome === 'done'
     }

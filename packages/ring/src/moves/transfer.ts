@@ -7,7 +7,7 @@ import type { Layout } from './layout.ts'
 import { Outdated, type RingLink } from './link.ts'
 import type { Batch } from './protocol.ts'
 import { HUNG_READ_MS, invalidItem, MAX_BATCH_ITEMS, Scan } from './scans.ts'
-import { STALLED_HOOK_MS, type TimedHooks } from './timed-hooks.ts'
+import { MAX_HOOK_MS, STALLED_HOOK_MS, type TimedHooks } from './timed-hooks.ts'
 
 /** How long `read` may show no work before the copy does without it, if it can. */
 export const STALLED_READ_MS = 5000
@@ -155,7 +155,12 @@ export class Transfer {
     this.writingSinceMs = link.host.system.now()
     try {
       // A call that hangs must not hold up the copies of later layouts.
-      if (sizes.length > 0) await Promise.race([write(), isAborted])
+      const written = sizes.length > 0 ? Promise.race([write(), isAborted]) : undefined
+      // The driver limits the calls of a move, but a repair has none.
+      const limit = new TimeLimit(link.host.system, MAX_HOOK_MS)
+      if (written && this.#options.isPaced && !(await limit.allows(written)))
+        throw new Error(`it has not returned for ${MAX_HOOK_MS / 1000} s`)
+      await written
     } catch (error) {
       throw new WriteFailure(`handover.write of ${id} failed: ${messageOf(error)}`)
     } finally {

@@ -14,6 +14,8 @@ const WISH_WAIT_MS = 500
 const DEFER_MS = 1500
 /** How long it leaves the turn to a leave that does not begin. */
 const YIELD_MS = 5000
+/** How long a leave waits for a join that would keep the number of copies. */
+const JOIN_WAIT_MS = 10_000
 
 export interface MoveRequest {
   readonly kind: MoveKind
@@ -40,6 +42,7 @@ export class Turn {
   readonly #link: RingLink
   readonly #request: MoveRequest
   readonly #run: number
+  readonly #startMs: number
   /** The companions of the latest attempt, and those that move by themselves because an attempt has failed. */
   #companions: readonly string[] = []
   readonly #dismissed = new Set<string>()
@@ -49,6 +52,7 @@ export class Turn {
     this.#link = link
     this.#request = request
     this.#run = run
+    this.#startMs = link.host.system.now()
   }
 
   get wish(): Wish | null {
@@ -58,11 +62,13 @@ export class Turn {
     return isWaiting && (kind === 'join' || kind === 'leave') ? { kind, id, run: this.#run, seat } : null
   }
 
-  /** Whether this is a leave that ends the layout's join. Without a spare instance, the join is what it needs. */
+  /** Whether this is a leave that ends the layout's join. Without a spare instance, it first gives the join some time. */
   interrupts(layout: Layout): boolean {
     const move = layout.move!
     if (this.wish?.kind !== 'leave' || move.kind !== 'join' || !this.#link.host.knowsCompanions()) return false
-    return layout.seats.length - 1 - (move.companions?.length ?? 0) > layout.replicationFactor
+    const count = layout.seats.length - 1 - (move.companions?.length ?? 0)
+    const hasWaited = this.#link.host.system.now() - this.#startMs >= JOIN_WAIT_MS
+    return count > layout.replicationFactor || (count > 1 && hasWaited)
   }
 
   /** Resolves with those that move with this instance, or with `undefined` if the turn is another's. */

@@ -204,6 +204,9 @@ export class Instance {
     if (code === 'HEARSAY_RING_WAITING') return scene.instances.values().some(hasWaited)
     if (code === 'HEARSAY_RING_FEW_COPIES') return scene.copiesOn() < scene.peakCopies
     if (code === 'HEARSAY_RING_DATA_LOST') return scene.ledger.allows('loss')
+    // A Service without endpoints has no name.
+    if (code === 'HEARSAY_SEED_UNREACHABLE' && this.role === 'caller' && scene.service.addresses.length === 0)
+      return true
     // A member that stops before it has reached a seed says so at once.
     if (code === 'HEARSAY_SEED_UNREACHABLE') return this.state === 'leaving' && !this.node!.joined && scene.size <= 1
     if (code === 'HEARSAY_MEMBER_FLAPPING') return scene.ledger.allows('failedJoins')

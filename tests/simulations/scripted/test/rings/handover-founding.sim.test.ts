@@ -58,6 +58,14 @@ describe('an instance whose seed is a list', () => {
     await cluster.add(['b'], () => ({ ...pod(), mayFound: true }))
   })
 
+  it('founds no ring while one of two lists does not resolve', async () => {
+    const { cluster, list } = await listed([])
+    list('a')
+    const join = outcomeOf(cluster.join('a', { node: { join: ['dns+store:7946', 'dns+other:7946'] } }))
+    await cluster.wait(70_000)
+    expect(join).toEqual({ state: 'MOVE_BLOCKED', message: expect.stringContaining('dns+other:7946') })
+  })
+
   it('founds a ring when the list has only members, and serves it alone', async () => {
     const { cluster } = await listed(['a'])
     expect(await cluster.staleKeys()).toEqual([])

@@ -57,6 +57,31 @@ it('a caller tells a replica of the writes that it has failed', async () => {
   expect(lackedBy(stores[0])).toBe(0)
 })
 
+it('a caller that leaves at once still tells the replica', async () => {
+  const { cluster, stores, lackedBy, write } = await filled()
+  failWrites(stores[0])
+  await write(10)
+  await cluster.wait(20)
+  await cluster.finish(cluster.gateway.node.leave())
+  cluster.gateway = stores[1]
+  await cluster.wait(10_000)
+  expect(lackedBy(stores[0])).toBe(0)
+})
+
+it('a repair whose `write` hangs is reported, and repeated', async () => {
+  const data = new Map<string, Item>()
+  let mustHang = false
+  const write = (items: Item[]) =>
+    mustHang ? new Promise(() => (mustHang = false)) : items.map((item) => data.set(item.key, item))
+  const scene = await filled((name) => (name === 'a' ? { data, hooks: { write } } : {}))
+  const [a] = scene.stores
+  failWrites(a)
+  mustHang = true
+  await scene.write(10)
+  await scene.cluster.wait(160_000)
+  expect([scene.lackedBy(a), a.warnings]).toEqual([0, expect.arrayContaining(['HEARSAY_RING_MOVE_FAILED'])])
+})
+
 it('an instance repairs itself after an absence, although the callers have ended', async () => {
   const { cluster, stores, lackedBy, write } = await filled()
   stores[0].process.pause(30_000)

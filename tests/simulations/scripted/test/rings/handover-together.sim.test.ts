@@ -129,6 +129,24 @@ describe('instances that wait', () => {
     expect(await cluster.staleKeys()).toEqual([])
   })
 
+  it.each([2, 4])('all leave, %i of them, and the last hands over to those that are joining', async (count) => {
+    const { cluster, stores, options, before, sleep } = await filled(count)
+    const names = namesOf(2 * count).slice(count)
+    for (const name of names) before.set(`${name} write`, () => sleep(300))
+    const joins = Promise.all(names.map((name) => cluster.join(name, options(name))))
+    await cluster.wait(500)
+    await cluster.finish(Promise.all([joins, ...stores.map(({ node }) => node.leave())]))
+    expect(await cluster.staleKeys()).toEqual([])
+  })
+
+  it('leave in time beside a join whose `write` hangs, although there is no spare instance', async () => {
+    const { cluster, stores, options, before, within } = await filled(3)
+    before.set('d write', hang)
+    void cluster.join('d', options('d')).catch(() => {})
+    await cluster.wait(1000)
+    expect(await within(15_000, stores[0].node.leave())).toBe('done')
+  })
+
   it('leave ahead of a join that waits', async () => {
     const { cluster, stores, options, before, sleep, within } = await filled(3)
     before.set('d write', () => sleep(300))
@@ -181,6 +199,14 @@ describe('a move does without', () => {
     const { cluster, stores, before, within } = await filled(5)
     before.set('b write', hang)
     expect(await within(20_000, stores[0].node.leave())).toBe('done')
+    expect(await cluster.staleKeys()).toEqual([])
+  })
+
+  it.each([2000, Number.POSITIVE_INFINITY])('a successor whose `write` throws for %d ms', async (ms) => {
+    const { cluster, stores, before, within } = await filled(6)
+    const untilMs = cluster.world.now + ms
+    before.set('a write', () => cluster.world.now < untilMs && Promise.reject(new Error('the database is locked')))
+    expect(await within(20_000, Promise.all(stores.slice(3).map(({ node }) => node.leave())))).toBe('done')
     expect(await cluster.staleKeys()).toEqual([])
   })
 

@@ -133,17 +133,14 @@ describe('a hook that throws', () => {
   })
 
   it('fails the leave, and the instance goes on serving its data', async () => {
-    const { cluster, stores, expectIntact } = await filled(THREE)
-    const data = new Map<string, Item>()
-    let isBroken = false
-    const write = (items: Item[]) => (isBroken ? fail() : items.map((item) => data.set(item.key, item)))
-    const [successor] = await cluster.add(['d'], () => ({ data, hooks: { write } }))
-    isBroken = true
-    const failure = { code: 'MOVE_FAILED', message: expect.stringContaining('handover.write of d failed') }
-    await expect(cluster.finish(stores[0].ring.leave())).rejects.toMatchObject(failure)
-    expect(await cluster.staleKeys()).toEqual([])
-    expect(stores[0].ring.isJoined).toBe(true)
-    await expectIntact([...stores, successor!])
+    const cluster = await ReplicatedStore.create({ replicationFactor: 1 })
+    const [broken] = await cluster.add(['a', 'b'], (name) =>
+      name === 'a' ? { hooks: { read: () => (cluster.ledger.size > 0 ? fail() : []) } } : {},
+    )
+    await cluster.fill()
+    const failure = { code: 'MOVE_FAILED', message: expect.stringContaining('handover.read of a failed') }
+    await expect(cluster.finish(broken!.ring.leave())).rejects.toMatchObject(failure)
+    expect([await cluster.staleKeys(), broken!.ring.isJoined]).toEqual([[], true])
   })
 })
 
