@@ -103,10 +103,10 @@ export class MemberMoves {
       isDead: (instance) => deaths.isDead(instance),
       memberOf: (instance) => (deaths.isDead(instance) ? undefined : deaths.hearsayMemberOf(instance)),
       isLive: (member) => cluster.member(member)?.isLive ?? false,
-      isAddressInUse: (instance) => {
+      isAddressInUse: (instance, name) => {
         const former = cluster.member(deaths.hearsayMemberOf(instance) ?? '')?.address
-        // A member that is no longer listed can be recognized by the mark, if the instance was named after it.
-        const wasAt = (address: string): boolean => markOfMember({ name: instance.id, address }) === instance.memberMark
+        // A member that is no longer listed can be recognized by the mark.
+        const wasAt = (address: string): boolean => markOfMember({ name, address }) === instance.memberMark
         return live().some(
           ({ address }) => address === instance.address || address === former || (!former && wasAt(address)),
         )

@@ -48,7 +48,8 @@ export class Endings {
     if (entry.state === 'LEAVING' && handoverIn(versions) === NO_DATA) return true
     const droppedForMs = host.system.now() - (this.#droppedSince.get(id) ?? Number.POSITIVE_INFINITY)
     const waitMs = this.#mayServe ? CUT_OFF_MS : 0 // mutant: dropped-majority-waits
-    return host.isDead(entry) && (host.isAddressInUse(entry) || droppedForMs >= waitMs)
+    const member = this.#link.placement?.seats.get(id)?.member ?? id
+    return host.isDead(entry) && (host.isAddressInUse(entry, member) || droppedForMs >= waitMs)
   }
 
   /** Whether this member's seeds have a list, or may have one, in which it has not seen its address. */

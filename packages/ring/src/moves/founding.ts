@@ -52,7 +52,7 @@ export function doubtOfSeeds({ host, endings: { lists } }: RingLink): string | u
   // A lookup that fails looks like an empty list.
   const empty = lists.find(({ addresses }) => addresses.length === 0)
   if (empty)
-    return `its seed ${empty.seed} lists no address. In Kubernetes, set publishNotReadyAddresses: true in the Service. ${remedy}`
+    return `its seed ${empty.seed} lists no address. In Kubernetes, set publishNotReadyAddresses: true in the Service, or remove a seed that is not in use. ${remedy}`
   // mutant: list-has-joined
   if (unjoined.length > 0)
     return `its seeds list addresses that have not joined its cluster (${named(unjoined)}). Check the network, the label and the encryption keys. ${remedy}`

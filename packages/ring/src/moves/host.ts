@@ -29,8 +29,8 @@ export interface MovesHost {
   /** Returns the member that runs an instance, unless that is known to be dead. */
   memberOf(instance: InstanceView): string | undefined
   isLive(member: string): boolean
-  /** Whether a live member has the address of an instance, or that of the member that ran it. */
-  isAddressInUse(instance: InstanceView): boolean
+  /** Whether a live member has the address of an instance, or that of the member with this name that ran it. */
+  isAddressInUse(instance: InstanceView, member: string): boolean
   /** Returns the names of the live hearsay members, oldest first. */
   members(): readonly string[]
   /** Whether the member that ran an instance has announced its leave. */

@@ -9,9 +9,11 @@ import type { Progress, PullState } from './protocol.ts'
 const RETRY_MS = 250
 /** How long a move waits for further targets to stall before it decides whether it can do without them. */
 const STALLS_TOGETHER_MS = 1000
-/** How long a leave retries a hook that throws before it does without the target, and before it fails. */
+/** How long a move retries a hook that throws. A leave then does without the target, or retries for longer. */
 const BRIEF_FAILURE_MS = 5000
 const MAX_FAILURE_MS = 10_000
+/** Maximum number of attempts of one target. Each may copy some items again, which looks like progress. */
+const MAX_FAILURES = 40
 
 /** The move cannot go on without these instances. */
 export class Blocked extends Error {
@@ -65,6 +67,7 @@ export async function superviseCopies(link: RingLink, placement: Placement, driv
   async function pull(id: string, args: { readonly absent: readonly string[] }): Promise<boolean> {
     // A companion gets its error from a move of its own.
     const isCompanion = move.kind === 'join' && id !== move.id
+    let failureCount = 0
     for (;;) {
       if (link.layout !== placement.layout || !link.driving.has(move.run)) throw new Outdated()
       driver.assertMayGoOn()
@@ -87,15 +90,18 @@ export async function superviseCopies(link: RingLink, placement: Placement, driv
       else if (isCompanion || isDispensable(id)) return false // mutant: stalled-target
       if (status.stalled) driver.onStall(status.stalled)
       if (status.outcome === 'blocked') throw new Blocked(status.missing)
-      if (status.outcome === 'failed' && move.kind === 'leave') {
-        // The process may be about to exit with the data, so a leave outlasts a brief failure, or does without the target.
-        const failingMs = link.host.system.now() - failingSince.getOrInsert(id, link.host.system.now())
-        if (failingMs >= BRIEF_FAILURE_MS && status.isOfWrite && canDoWithout(failingSince)) return false
-        if (failingMs >= MAX_FAILURE_MS) throw driver.failure(status.reason)
+      if (status.outcome === 'failed' && !isCompanion) {
+        // The process that has the data may be about to exit, so a move outlasts a brief failure.
+        const { system } = link.host
+        const failingMs = system.now() - failingSince.getOrInsert(id, system.now())
+        const isOften = ++failureCount >= MAX_FAILURES
+        const isLasting = failingMs >= BRIEF_FAILURE_MS || isOften
+        if (isLasting && move.kind === 'leave' && status.isOfWrite && canDoWithout(failingSince)) return false
+        if (isLasting && (move.kind !== 'leave' || failingMs >= MAX_FAILURE_MS || isOften))
+          throw driver.failure(status.reason)
         await link.pause(RETRY_MS, driver.signal)
         continue
       }
-      if (status.outcome === 'failed' && !isCompanion) throw driver.failure(status.reason)
       if (status.outcome !== 'running') return status.outcome === 'done'
     }
   }

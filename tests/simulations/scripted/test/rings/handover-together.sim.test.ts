@@ -139,6 +139,16 @@ describe('instances that wait', () => {
     expect(await cluster.staleKeys()).toEqual([])
   })
 
+  it('all leave, and lose nothing although the `write` of the joiners throws for 2 s', async () => {
+    const { cluster, stores, options, before } = await filled(1)
+    const untilMs = cluster.world.now + 2000
+    before.set('b write', () => cluster.world.now < untilMs && Promise.reject(new Error('the database is locked')))
+    const joining = cluster.join('b', options('b')).then(() => 'done', String)
+    await cluster.wait(500)
+    expect(await cluster.finish(Promise.all([joining, stores[0].node.leave()]))).toEqual(['done', undefined])
+    expect(await cluster.staleKeys()).toEqual([])
+  })
+
   it('leave in time beside a join whose `write` hangs, although there is no spare instance', async () => {
     const { cluster, stores, options, before, within } = await filled(3)
     before.set('d write', hang)
@@ -239,6 +249,15 @@ it('a join gets items that take 70 ms each, and shows the share that is done', a
   expect([isDone, await cluster.staleKeys()]).toEqual([true, []])
   expect(shares).toEqual(shares.toSorted())
   expect(shares[shares.length >> 1]).toSatisfy((share) => share > 0.3 && share < 0.9)
+})
+
+it('a leave ends although each of its attempts copies something before `write` throws', async () => {
+  const { cluster, stores, before, within } = await filled(2, 1)
+  let callCount = 0
+  before.set('b write', () => ++callCount % 2 === 0 && Promise.reject(new Error('a constraint has failed')))
+  before.set('b read', () => Promise.reject(new Error('nothing to compare')))
+  await cluster.fill(5000)
+  expect(await within(30_000, stores[0].ring.leave())).toBe('MOVE_FAILED')
 })
 
 it('an instance runs one `read` at a time', async () => {
