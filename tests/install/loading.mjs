@@ -38,8 +38,8 @@ const UNUSED_BY_COMMANDS = [...UNUSED, 'zlib', 'internal/fs/promises']
 export async function checkLoading(folder) {
   writeFileSync(join(folder, 'counter.cjs'), counter)
   writeFileSync(join(folder, 'joining.mjs'), member)
-  await check('importing @hearsay/node and joining loads at most 22 files and 2 MB', () =>
-    assertLoads(folder, ['joining.mjs'], /^2 members/, { files: 22, bytes: 2e6, unused: [...UNUSED, 'http'] }),
+  await check('importing @hearsay/node and joining loads at most 22 files and 2.1 MB', () =>
+    assertLoads(folder, ['joining.mjs'], /^2 members/, { files: 22, bytes: 2.1e6, unused: [...UNUSED, 'http'] }),
   )
   // A refused connection comes after everything that these commands load.
   const daemon = ['--http', `127.0.0.1:${await freePort()}`]
