@@ -1,4 +1,5 @@
-// Goal: released and current members of a large ring pause their heartbeats together, and still see each other's health.
+// Goal: released and current members of a large ring see each other's health while the current ones pause their
+// heartbeats. The released ones do not pause, because they do not know the capabilities that the others advertise.
 
 import { ringDesc } from '@hearsay/node'
 import { RELEASE } from '@hearsay/test-kit/releases.ts'
@@ -22,6 +23,6 @@ it('the instances of a large ring of both versions stay healthy while their hear
     for (const [id, { timestamp }] of nodes[0]!.kv.get('workers', ringDesc)!.entries())
       if (wallNow - Number(timestamp) * 1000 > 30_000) paused.add(id)
   }
-  expect(paused.size).toBe(32)
+  expect([...paused].sort()).toEqual(nodes.flatMap(({ name }, index) => (index % 2 ? [] : name)).sort())
   expect([...cluster.warningsOf('member-0'), ...cluster.warningsOf('member-1')]).toEqual([])
 })
