@@ -52,15 +52,15 @@ export const repairsOf = (placement: Placement, id: string, keys: KeyRanges): Co
 
 /**
  * Returns the instances for lack of which the move must not end without the absent ones. Those would have to refill,
- * and so each of their keys must keep enough other replicas to copy from.
+ * and so each of their keys must keep enough other replicas to copy from, or as many as `neededOf` returns.
  */
-export function missingTargets(placement: Placement, absent: readonly string[]): string[] {
+export function missingTargets(placement: Placement, absent: readonly string[], neededOf = blockingCountOf): string[] {
   const { current, future: anyFuture } = placement.replicasOf(0)
   if (anyFuture.length === 0) return [...current]
   const isLacking = (id: string): boolean => absent.includes(id) || !hasData(placement, id)
   return placement.groupsIn(placement.rangesOf(...absent)).flatMap(({ future }) => {
     const lacking = future.filter(isLacking)
-    const canRefill = future.length - lacking.length >= blockingCountOf(future) // mutant: absent-refills
+    const canRefill = future.length - lacking.length >= neededOf(future) // mutant: absent-refills
     return canRefill || !future.some((id) => absent.includes(id)) ? [] : lacking
   })
 }

@@ -1,7 +1,7 @@
 /** The driver's part in the copies of a move: it starts each target's copies, and watches them until they end. */
 import { codeOf } from '@hearsay/runtime/internal'
 import { Outdated, type RingLink } from './link.ts'
-import type { Placement } from './placement.ts'
+import { blockingCountOf, type Placement, quorumOf } from './placement.ts'
 import { copiesOf, missingTargets } from './plan.ts'
 import type { Progress, PullState } from './protocol.ts'
 
@@ -53,7 +53,9 @@ export async function superviseCopies(link: RingLink, placement: Placement, driv
   }
 
   function canDoWithout(targets: ReadonlyMap<string, number>): boolean {
-    return missingTargets(placement, [...absent, ...targets.keys()]).length === 0
+    // An instance that is given up counts in no quorum. That is worth it only if several could end with their data.
+    const neededOf = move.companions ? blockingCountOf : quorumOf
+    return missingTargets(placement, [...absent, ...targets.keys()], neededOf).length === 0
   }
 
   function record(id: string, status: Progress): void {

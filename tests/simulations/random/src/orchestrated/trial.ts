@@ -75,6 +75,10 @@ async function run(scene: Scene): Promise<void> {
       ledger.violate('placement', wrongInstances(scene)!)
     const isNewRing = !each.isOnDisk && ledger.allows('loss') && before.every(({ state }) => state === 'ended')
     await checkNoWaitIsListed(scene)
+    // A caller learns a pod's new address from DNS, which lags.
+    const seesAll = ({ node }: Instance): boolean =>
+      scene.serving.every(({ id }) => node!.member(id)?.status === 'alive')
+    await scene.until(() => scene.callers.every(seesAll), NEWS_MS)
     ledger.trace('CALM')
     ledger.endAllowances()
     await forAllKeys(traffic.read)
