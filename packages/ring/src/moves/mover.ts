@@ -225,7 +225,9 @@ class Mover {
 
   /** Lets the move go on without instances whose data is gone for good, if it lacks no others. */
   async #acceptsEndings(missing: readonly string[]): Promise<boolean> {
-    if (this.move.acceptsLoss) return false
+    const { kind, isOwn } = this.#request
+    // An instance that gives its data away would drop what an ended successor has not taken. It waits for the removal.
+    if (this.move.acceptsLoss || kind === 'spread' || (kind === 'leave' && isOwn)) return false
     const gone = await this.#link.endings.gone()
     if (gone.length === 0 || !missing.every((id) => gone.includes(id))) return false
     this.#gone = gone

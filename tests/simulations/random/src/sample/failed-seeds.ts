@@ -27,6 +27,11 @@ const clocks = 'clocks --seed SEED'
 export const failedSeeds: readonly FailedSeeds[] = [
   { command: 'orchestrated --seed SEED', seeds: [34], reason: 'a call spun when its member had given up the layout' },
   { command: 'orchestrated --seed SEED', seeds: [65], reason: 'a restarted container founded a second ring' },
+  {
+    command: 'orchestrated --seed SEED',
+    seeds: [1283],
+    reason: 'a leave dropped the keys of a successor that had ended',
+  },
   { command: outages('one-fault'), seeds: [189, 224], reason: 'healthy members declared each other dead' },
   { command: outages('one-fault'), seeds: [7, 10], reason: 'a sender whose proxy had stopped lost messages silently' },
   { command: outages('one-fault'), seeds: [14, 18], reason: 'a node joined itself through a load balancer' },
