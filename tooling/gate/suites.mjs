@@ -80,7 +80,8 @@ const gate = [
     withOnlyNode({ name: 'quoted figures', run: 'npm run -s generate:quotes -- --check' }),
   ]),
   ...inLane('realtime', [
-    otherInterop,
+    // With four workers beside two other suites, a member can miss a Go peer's probe.
+    { ...otherInterop, run: `${otherInterop.run} --maxWorkers=2` },
     otherNetworkFaults,
     otherProcesses,
     { name: 'running the packages', run: 'node tests/install/main.mjs run', shown: 40 },
