@@ -231,6 +231,12 @@ export class SeedContacts {
     return this.isSeedAlive(seed) || this.#remembered.addressesOf(seed).some((to) => this.addresses.hasJoined(to))
   }
 
+  /** Whether the latest lookup of a seed has returned no address but this member's. */
+  listsOnlySelf(seed: string): boolean {
+    const addresses = this.#remembered.addressesOf(seed)
+    return addresses.length > 0 && addresses.every(this.#isOwnEndpoint)
+  }
+
   /** Whether a seed leads to this member through a loopback alias that it does not advertise. */
   isLoopbackAlias(seed: string): boolean {
     const { advertised } = this.#member.listening

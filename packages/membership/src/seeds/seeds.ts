@@ -620,7 +620,7 @@ export class Seeds {
 
   /** Returns whether a failed seed needs no warning after all. A load balancer that leads to this cluster works. */
   #isSettled(seed: string): boolean {
-    if (!this.#isListed(seed)) return true
+    if (!this.#isListed(seed) || this.#contacts?.listsOnlySelf(seed)) return true
     return this.#hasJoiner && !this.#ownSeeds.has(seed) ? this.hasJoinedSeed(seed) : this.#member.hasMerged
   }
 
