@@ -254,7 +254,10 @@ class Mover {
     if (link.layout !== layout) return
     // That move has its own limit.
     if (await checkMove(link, layout)) this.#progressed()
-    else if (this.move.acceptsLoss) await this.#decide(layout, { kind: 'abort', stamp: link.randomId() })
+    // A driver that has ended can take the majority for the abort with it.
+    else if (this.move.acceptsLoss || (link.layout === layout && !link.host.isLive(layout.move!.driver)))
+      // mutant: ended-driver
+      await this.#decide(layout, { kind: 'abort', stamp: link.randomId() })
     if (link.layout !== layout) return
     await link.pause(POLL_MS, this.#request.signal)
     if (link.layout === layout) await link.refresh()
