@@ -62,6 +62,11 @@ export class Endings {
     return this.mayBeListed && this.#link.host.system.now() - this.#createdAtMs < LISTED_WITHIN_MS
   }
 
+  /** Whether every list has this member's address, and only those of members that it knows. */
+  get areListsCurrent(): boolean {
+    return this.lists?.every(({ own, unjoined }) => own !== undefined && unjoined.length === 0) ?? false
+  }
+
   /** Whether a list has dropped an instance, which may nevertheless be running. */
   isDropped(id: string): boolean {
     return this.#droppedSince.has(id) && this.#link.routeTo(id) === undefined

@@ -111,7 +111,7 @@ export class MovingInstance {
     const joining = (async () => {
       await this.#awaitEarlierDrop()
       // A volume can turn out to be old, or the instance to have been removed in its absence.
-      do await this.#acquire(signal).then(() => this.#volume.check(signal))
+      do await this.#acquire(signal).then(() => this.#volume.checkAtStart(signal))
       while (!this.hasKeys)
       await this.#greetRivals()
       if (this.#removals.isReplacing) await this.#removals.removeExpired(signal)

@@ -1,12 +1,16 @@
 /** Recognizes an old copy of an instance's volume, by a generation that grows while it runs and that others remember. */
-import { pause, whenAborted } from '@hearsay/runtime/internal'
+import { pause, shown, whenAborted } from '@hearsay/runtime/internal'
 import type { Holder } from './holder.ts'
 import type { RingLink } from './link.ts'
+import { named } from './waits.ts'
 
 /** Number of instances with which one compares layouts in a round. */
 export const PEERS_PER_ROUND = 3
 /** How long an instance that starts waits for further peers after the first has responded. */
 const CHECK_WAIT_MS = 500
+/** How long an instance that has restarted waits for DNS, which takes up to 30 s to list a new pod. */
+const LATE_LIST_MS = 45_000
+const RETRY_MS = 250
 
 export class VolumeCheck {
   readonly #link: RingLink
@@ -25,6 +29,41 @@ export class VolumeCheck {
   /** Called when the instance copies its data anew. */
   reset(): void {
     this.#volume = undefined
+  }
+
+  /**
+   * Checks the volume of an instance that is joining. DNS may still list only the former addresses of the others, and a
+   * deploy would go on without them, so it waits until the list is current. It cannot wait for the others themselves: after
+   * a full stop, a StatefulSet starts the next pod only when this one is ready.
+   */
+  async checkAtStart(signal: AbortSignal): Promise<void> {
+    const [link, holder] = [this.#link, this.#holder]
+    const { system } = link.host
+    const subject = `join ${holder.id}`
+    try {
+      for (const untilMs = system.now() + LATE_LIST_MS; ; await link.pause(RETRY_MS, signal)) {
+        signal.throwIfAborted()
+        await this.check(signal)
+        const missing = holder.hasData ? this.#lastSeenRunning() : []
+        const hasReached = holder.isChecked && missing.some((id) => link.routeTo(id) !== undefined)
+        if (missing.length === 0 || hasReached || system.now() >= untilMs) return
+        await link.endings.refresh()
+        if (link.endings.areListsCurrent) return // mutant: restart-awaits-list
+        link.waits.note(
+          subject,
+          `${shown(holder.id)} has not reached the other instances of the ring ${link.key} (${named(missing)}), and waits for DNS to list them. Check the seeds and the network`,
+        )
+      }
+    } finally {
+      link.waits.end(subject)
+    }
+  }
+
+  /** Returns the other instances whose entries do not say that they have stopped. */
+  #lastSeenRunning(): string[] {
+    const { host, layout } = this.#link
+    const isRunning = (id: string): boolean => id !== this.#holder.id && host.view().instance(id)?.state !== 'LEAVING'
+    return layout!.seats.map(({ id }) => id).filter(isRunning)
   }
 
   /**
