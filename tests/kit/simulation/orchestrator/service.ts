@@ -15,6 +15,8 @@ export class HeadlessService {
   readonly seed: string
   /** What the name resolves to now, with the port. */
   addresses: readonly string[] = []
+  /** When the name last began to resolve. */
+  listedSinceMs = 0
 
   constructor(platform: Platform, controller: Controller, options: ServiceOptions = {}) {
     const { publishNotReadyAddresses = false, lagMs = 0 } = options
@@ -29,6 +31,7 @@ export class HeadlessService {
       if (String(ips) === latest) return
       latest = String(ips)
       world.schedule(lagMs, () => {
+        if (this.addresses.length === 0) this.listedSinceMs = world.now
         this.addresses = addresses
         // A Service without endpoints has no record.
         if (ips.length > 0) world.names.set(name, ips)

@@ -203,7 +203,9 @@ export const faultSteps = {
         [...scene.instances].find(({ pod, state }) => !old.has(pod) && state === 'joining')
       if (await scene.until(() => joiner() !== undefined, untilMs - scene.world.now)) {
         const waiter = joiner()!
-        await checkWaitIsReported(scene, waiter, waiter.sinceMs)
+        // An empty list looks like a first start, whose wait is reported later.
+        await scene.until(() => scene.service.addresses.length > 0, untilMs - scene.world.now)
+        await checkWaitIsReported(scene, waiter, Math.max(waiter.sinceMs, scene.service.listedSinceMs))
       }
       await scene.sleep(Math.max(0, untilMs - scene.world.now))
       ledger.trace('the partition ends')
@@ -282,6 +284,9 @@ export const faultSteps = {
       // An instance that cannot hand its data over ends as in a crash.
       const isMajority = blocksCopy && allowEndOf(scene, [leaver])
       leaver.isDoomed = blocksCopy
+      // The hook has the only copy, or is that of one of two replicas, which have no quorum without it.
+      const copiesAfter = scene.copiesOn(serving.filter((each) => each !== leaver))
+      leaver.needsHungHook = blocksCopy && fault.endsWith('hangs') && copiesAfter <= 2
       ledger.trace(`${fault} on ${victim.pod.name}`)
       victim.storage.fault = fault
       controller.scale(size - 1)
@@ -298,8 +303,6 @@ export const faultSteps = {
       const { controller, ledger } = scene
       const { template } = controller
       const tried: Instance[] = []
-      const keysOf = (): string => String([...ledger.copies].map(({ volume }) => [...volume.data.keys()].sort()))
-      const before = keysOf()
       ledger.allow({ failedJoins: true })
       scene.onStart = (instance) => void tried.push(instance)
       controller.deploy(scene.template('instance'))
@@ -313,7 +316,8 @@ export const faultSteps = {
       // A StatefulSet does not replace a pod that has never been ready.
       for (const pod of controller.pods) if (pod.template !== template && !pod.isReady) pod.delete()
       await settle(scene)
-      if (keysOf() !== before) ledger.violate('refuses-hooks', 'a refused join has moved or dropped keys')
+      if (tried.some(({ storage }) => storage.hookCount > 0))
+        ledger.violate('refuses-hooks', 'a refused join has called a hook')
     },
   },
 } satisfies Record<string, StepKind>

@@ -14,6 +14,9 @@ export const get = defineRequest<string, number[]>('get')
 /** How long a join or a leave waits before it warns. */
 export const WAITING_MS = 20_000
 
+/** How long a member that has lost its seeds may take to look them up again. */
+const LOOKUP_MS = 10_000
+
 export class Instance {
   state: 'starting' | 'joining' | 'serving' | 'leaving' | 'ended' = 'starting'
   /** When the join or the leave began. */
@@ -25,6 +28,8 @@ export class Instance {
   hasFailedToLeave = false
   /** Set if a fault keeps it from handing its data over. */
   isDoomed = false
+  /** Set if its leave cannot do without a hook that hangs. Giving up before the kill would save nothing. */
+  needsHungHook = false
   readonly pod: Pod
   readonly container: Container
   readonly copy: Copy
@@ -157,7 +162,8 @@ export class Instance {
     this.state = 'ended'
     instances.delete(this)
     ledger.count(`ends: ${ending}`)
-    if (ending === 'kill')
+    this.hasFailedToLeave ||= ending === 'kill'
+    if (ending === 'kill' && !this.needsHungHook)
       ledger.violate('leave-in-time', `${this.pod.name} is killed, because its leave has not ended`)
     if (!this.#scene.case.isOnDisk) ledger.destroy(this.copy, ending === 'crash' || this.isDoomed, this.#keysAtLeave)
   }
@@ -205,8 +211,8 @@ export class Instance {
     if (code === 'HEARSAY_RING_FEW_COPIES') return scene.copiesOn() < scene.peakCopies
     if (code === 'HEARSAY_RING_DATA_LOST') return scene.ledger.allows('loss')
     // A Service without endpoints has no name.
-    if (code === 'HEARSAY_SEED_UNREACHABLE' && this.role === 'caller' && scene.service.addresses.length === 0)
-      return true
+    const isUnlisted = scene.service.addresses.length === 0 || scene.world.now - scene.service.listedSinceMs < LOOKUP_MS
+    if (code === 'HEARSAY_SEED_UNREACHABLE' && this.role === 'caller' && isUnlisted) return true
     // A member that stops before it has reached a seed says so at once.
     if (code === 'HEARSAY_SEED_UNREACHABLE') return this.state === 'leaving' && !this.node!.joined && scene.size <= 1
     if (code === 'HEARSAY_MEMBER_FLAPPING') return scene.ledger.allows('failedJoins')

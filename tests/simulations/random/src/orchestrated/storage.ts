@@ -27,6 +27,7 @@ export class Storage {
   fault: HookFault | 'handler throws' | undefined
   /** When a hook first hung. */
   hungAtMs: number | undefined
+  hookCount = 0
   readonly #scene: Scene
   readonly #process: HostProcess
   readonly #copy: Copy
@@ -143,6 +144,7 @@ export class Storage {
   }
 
   #begin(hook: string, keys: string[]): string[] {
+    this.hookCount++
     this.#scene.ledger.count(`hook ${hook}`)
     this.#scene.detail(() => `${this.#copy.volume.name}: hook ${hook} of ${keys.join(' ') || 'no stored key'}`)
     return keys

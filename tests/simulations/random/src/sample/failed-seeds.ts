@@ -32,6 +32,13 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [1283],
     reason: 'a leave dropped the keys of a successor that had ended',
   },
+  {
+    command: 'orchestrated --seed SEED',
+    seeds: [445],
+    reason: 'a restarted pod was ready before DNS listed its peers',
+  },
+  { command: 'orchestrated --seed SEED', seeds: [1780], reason: 'the move of a killed driver was never aborted' },
+  { command: 'orchestrated --seed SEED', seeds: [1793], reason: 'a member warned of an address that DNS had dropped' },
   { command: outages('one-fault'), seeds: [189, 224], reason: 'healthy members declared each other dead' },
   { command: outages('one-fault'), seeds: [7, 10], reason: 'a sender whose proxy had stopped lost messages silently' },
   { command: outages('one-fault'), seeds: [14, 18], reason: 'a node joined itself through a load balancer' },
