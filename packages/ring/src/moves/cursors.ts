@@ -3,7 +3,7 @@ import type { Disarm } from '@hearsay/runtime'
 import { messageOf } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { KeyRanges } from '../lookup/range-set.ts'
-import { ItemHashes, MAX_COMPARED_ITEMS } from './item-hashes.ts'
+import { HASH_BYTES, ItemHashes, MAX_COMPARED_ITEMS } from './item-hashes.ts'
 import type { RingLink } from './link.ts'
 import type { InstanceCalls } from './protocol.ts'
 import { MAX_BATCH_ITEMS, Scan, type Scans } from './scans.ts'
@@ -28,25 +28,28 @@ export interface Source {
 }
 
 export class Cursors {
-  // Invariant: `#hashCount` is the sum of the sizes of all `hashes`.
+  // Invariant: `#hashCount` is the sum of the sizes of all `hashes`, and at most `#maxHashCount`.
   readonly #link: RingLink
   readonly #scans: Scans
   readonly #source: Source
+  readonly #maxHashCount: number
   readonly #cursors = new Map<number, Cursor>()
   #hashCount = 0
 
-  constructor(link: RingLink, scans: Scans, source: Source) {
+  constructor(link: RingLink, scans: Scans, source: Source, maxHashCount: number = MAX_SKIPPED_ITEMS) {
     this.#link = link
     this.#scans = scans
     this.#source = source
+    this.#maxHashCount = maxHashCount
   }
 
   skip({ cursor: id, hashes }: InstanceCalls['skip'][0]): void {
     const cursor = this.#use(id)
-    if (this.#hashCount >= MAX_SKIPPED_ITEMS) return
+    const freeCount = this.#maxHashCount - this.#hashCount
+    if (freeCount <= 0) return
     cursor.hashes ??= new ItemHashes()
     const before = cursor.hashes.size
-    cursor.hashes.add(hashes)
+    cursor.hashes.add(hashes.subarray(0, freeCount * HASH_BYTES))
     this.#hashCount += cursor.hashes.size - before
   }
 

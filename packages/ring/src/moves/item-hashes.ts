@@ -4,7 +4,7 @@
  */
 import { hash } from 'node:crypto'
 
-const HASH_BYTES = 8
+export const HASH_BYTES = 8
 /** Maximum number of items that one copy compares. A larger one is divided by its keys. */
 export const MAX_COMPARED_ITEMS = 2 ** 21
 

@@ -34,6 +34,8 @@ export interface TransferOptions {
   readonly signal: AbortSignal
   /** Whether it rests after each batch so that a repair leaves time for requests. */
   readonly isPaced: boolean
+  /** Default {@link MAX_COMPARED_ITEMS}. */
+  readonly maxComparedItems?: number
   /** Returns whether other sources can take the place of this one. */
   isReplaceable(): boolean
   onBatch(batch: Batch): void
@@ -84,12 +86,12 @@ export class Transfer {
   /** Resolves with false if there are too many. The hashes only save bytes, so a failure merely ends them. */
   async #sendHashes(cursor: number, keys: KeyRanges): Promise<boolean> {
     const { link, hooks, stored } = this.#target
-    const { source, layout, signal } = this.#options
+    const { source, layout, signal, maxComparedItems = MAX_COMPARED_ITEMS } = this.#options
     const compared = keys.within(stored)
     if (compared.isEmpty) return true
     const scan = new Scan(hooks.scans, { keys: compared, maxIdleMs: STALLED_HOOK_MS })
     try {
-      for (let count = 0; count <= MAX_COMPARED_ITEMS;) {
+      for (let count = 0; count <= maxComparedItems;) {
         const startMs = link.host.system.now()
         const { bytes, sizes, isLast, stalledMs } = await scan.next(MAX_BATCH_ITEMS)
         count += sizes.length
