@@ -2,6 +2,7 @@
 import type { Disarm } from '@hearsay/runtime'
 import { type Timers, whenAborted } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
+import { DEFAULT_TIMEOUT_MS } from '../options/ask-instance.ts'
 
 /**
  * Total weight of a member's running calls to replicas. A call weighs 1, plus 1 for each instance that it may call.
@@ -9,11 +10,21 @@ import { RingError } from '../errors.ts'
  * @limit
  */
 export const MAX_RUNNING_CALL_WEIGHT = 32_768
+/**
+ * Calls to replicas that wait for as long as earlier ones succeed. Further ones wait for at most 30 s, so that a
+ * lasting overload cannot grow the queue for ever.
+ * @limit
+ */
+export const MAX_UNTIMED_CALLS = 131_072
 /** The spare capacity that each stall adds. The calls have stalled if less weight than this settles in a second. */
 const SPARE_WEIGHT = 1024
 /** A second is counted in ticks, so that a blocked event loop is not mistaken for a stall. */
 const TICK_MS = 100
 const TICKS_PER_STALL = 10
+/** How long a call without a timeout waits while no call succeeds. */
+const TICKS_PER_OUTAGE = DEFAULT_TIMEOUT_MS / TICK_MS
+/** Making the errors of a whole backlog at once would keep the member from answering probes. */
+const MAX_ENDED_PER_TICK = 1024
 
 /** A capacity, and the weight of the running calls that use it. */
 export interface Lane {
@@ -23,6 +34,8 @@ export interface Lane {
 
 interface Waiter {
   readonly weight: number
+  /** The tick in which it began to wait, or `undefined` if it has a timeout. */
+  readonly sinceTick: number | undefined
   readonly resolve: (lane: Lane | undefined) => void
   readonly reject: (error: unknown) => void
   disarm: Disarm | undefined
@@ -39,12 +52,16 @@ const hasCapacity = ({ weight, capacity }: Lane): boolean => weight < capacity
  */
 export class CallQueue {
   // Invariant: while a call waits, neither lane has capacity, and the watch is armed.
+  // Invariant: `#untimedCount` is the number of waiters with a `sinceTick`, which ascends from the oldest.
   readonly #timers: Timers
   readonly #main: Lane = { capacity: MAX_RUNNING_CALL_WEIGHT, weight: 0 }
   readonly #spare: Lane = { capacity: 0, weight: 0 }
   #oldest: Waiter | undefined
   #newest: Waiter | undefined
+  #untimedCount = 0
   #settledWeight = 0
+  #tick = 0
+  #succeededInTick = 0
   #disarmWatch: Disarm | undefined
   #onEmpty: (() => void) | undefined
 
@@ -64,13 +81,16 @@ export class CallQueue {
   }
 
   /**
-   * Waits for a lane after {@link tryAcquire} has found none. Resolves with `undefined` at the timeout. Rejects with the
-   * signal's reason, or with {@link RingError} CLOSED.
+   * Waits for a lane after {@link tryAcquire} has found none. Resolves with `undefined` at the timeout, or without
+   * one when no call has succeeded for the default timeout. Rejects with the signal's reason, or with {@link RingError}
+   * CLOSED.
    */
-  acquire(weight: number, timeoutMs: number, signal: AbortSignal | undefined): Promise<Lane | undefined> {
+  acquire(weight: number, timeoutMs: number | undefined, signal: AbortSignal | undefined): Promise<Lane | undefined> {
+    const isUntimed = timeoutMs === undefined && this.#untimedCount < MAX_UNTIMED_CALLS
     const { promise, resolve, reject } = Promise.withResolvers<Lane | undefined>()
     const waiter: Waiter = {
       weight,
+      sinceTick: isUntimed ? this.#tick : undefined,
       resolve,
       reject,
       disarm: undefined,
@@ -82,13 +102,15 @@ export class CallQueue {
     else this.#watch(0, this.#settledWeight)
     this.#oldest ??= waiter
     this.#newest = waiter
-    if (Number.isFinite(timeoutMs))
-      waiter.disarm = this.#timers.arm(timeoutMs, () => this.#remove(waiter).resolve(undefined))
+    if (isUntimed) this.#untimedCount++
+    else if (timeoutMs !== Number.POSITIVE_INFINITY)
+      waiter.disarm = this.#timers.arm(timeoutMs ?? DEFAULT_TIMEOUT_MS, () => this.#remove(waiter).resolve(undefined))
     waiter.stopListening = signal && whenAborted(signal, () => this.#remove(waiter).reject(signal.reason))
     return promise
   }
 
-  release(lane: Lane, weight: number): void {
+  release(lane: Lane, weight: number, hasSucceeded: boolean): void {
+    if (hasSucceeded) this.#succeededInTick = this.#tick
     lane.weight -= weight
     this.#settledWeight += weight
     if (this.#oldest) this.#admit()
@@ -125,6 +147,7 @@ export class CallQueue {
     else this.#oldest = newer
     if (newer) newer.older = older
     else this.#newest = older
+    if (waiter.sinceTick !== undefined) this.#untimedCount--
     waiter.disarm?.()
     waiter.stopListening?.()
     if (this.#oldest === undefined) {
@@ -137,11 +160,26 @@ export class CallQueue {
   /** `settledBefore` is the weight that had settled `ticks` ticks ago. */
   #watch(ticks: number, settledBefore: number): void {
     this.#disarmWatch = this.#timers.arm(TICK_MS, () => {
+      this.#tick++
       const isStalled = this.#settledWeight - settledBefore < SPARE_WEIGHT
-      if (isStalled && ticks + 1 < TICKS_PER_STALL) return this.#watch(ticks + 1, settledBefore)
-      this.#watch(0, this.#settledWeight)
-      if (isStalled) this.#spare.capacity += SPARE_WEIGHT
+      if (isStalled && ticks + 1 < TICKS_PER_STALL) this.#watch(ticks + 1, settledBefore)
+      else {
+        this.#watch(0, this.#settledWeight)
+        if (isStalled) this.#spare.capacity += SPARE_WEIGHT
+      }
       this.#admit()
+      this.#endWaitsInOutage()
     })
+  }
+
+  #endWaitsInOutage(): void {
+    const startTick = this.#tick - TICKS_PER_OUTAGE
+    if (this.#succeededInTick > startTick) return
+    for (let waiter = this.#oldest, count = 0; waiter && count < MAX_ENDED_PER_TICK; waiter = waiter.newer) {
+      if (waiter.sinceTick === undefined) continue
+      if (waiter.sinceTick > startTick) return
+      this.#remove(waiter).resolve(undefined)
+      count++
+    }
   }
 }

@@ -17,7 +17,10 @@ export interface ReplicaRequestOptions {
   readonly op?: OperationName | Operation | undefined
   /** Cancels the requests, and rejects the call with its reason. It has no effect once the call has settled. */
   readonly signal?: AbortSignal | undefined
-  /** How long each replica has to respond. Default 30 s. */
+  /**
+   * How long each replica has to respond, including any wait for the member's earlier calls. Default 30 s, from the end
+   * of that wait.
+   */
   readonly timeoutMs?: number | undefined
   /** Metadata for each handler's `context.headers`. Default: none. */
   readonly headers?: Readonly<Record<string, string>> | undefined
@@ -85,15 +88,20 @@ export class ReplicaCall {
     return this.options.timeoutMs ?? DEFAULT_TIMEOUT_MS
   }
 
-  async run<Result>(work: (fanOut: FanOut) => Promise<Result>, onSettled?: () => void): Promise<Result> {
+  async run<Result>(
+    work: (fanOut: FanOut) => Promise<Result>,
+    onSettled?: (hasSucceeded: boolean) => void,
+  ): Promise<Result> {
     const { signal } = this.options
     if (signal?.aborted) {
-      onSettled?.()
+      onSettled?.(false)
       throw signal.reason
     }
     const stopListening = signal && whenAborted(signal, () => this.cancellation.abort(signal.reason))
+    let hasSucceeded = false
     try {
       const result = await work(this.#fanOut)
+      hasSucceeded = true
       this.#monitored.settle(true)
       return result
     } catch (error) {
@@ -103,7 +111,7 @@ export class ReplicaCall {
       this.isSettled = true
       stopListening?.()
       if (this.isRead) this.cancellation.abort(NOT_NEEDED)
-      onSettled?.()
+      onSettled?.(hasSucceeded)
     }
   }
 

@@ -42,7 +42,8 @@ type ItemOf<Body> = unknown extends Body ? unknown : Body extends readonly (infe
  * The methods that send a request from `defineRequest` to replicas, with dskit's rules for quorums and zones. They
  * reject with {@link RingError} NO_QUORUM if too many replicas fail, and with EMPTY_RING or NOT_ENOUGH_REPLICAS if too
  * few are available, in which case nothing is sent. A member runs some thousands of calls at a time. Further ones wait
- * within their timeout, and reject with WAIT_TIMED_OUT if it ends first.
+ * in order. They reject with WAIT_TIMED_OUT when their `timeoutMs` ends, or without one when no call has succeeded for
+ * 30 s.
  */
 export interface ReplicaRpc<Definition extends RequestDefinition> {
   /** With `withInstance: true`, each response names the instance that gave it. */
@@ -180,28 +181,29 @@ export function replicaRpc<Definition extends RequestDefinition>(
 
   /** Starts a call, which holds its place in a lane until it settles. */
   function start(operation: Operation, options: CallOptions, work: Work, lane?: Lane, weight = 0): Promise<unknown> {
-    const release = lane && (() => queue!.release(lane, weight))
+    const release = lane && ((hasSucceeded: boolean) => queue!.release(lane, weight, hasSucceeded))
     try {
       return new ReplicaCall(source, definition, operation, options).run(work, release)
     } catch (error) {
-      release?.()
+      release?.(false)
       throw error
     }
   }
 
   function startLater(operation: Operation, given: CallOptions, work: Work, weight: number): Promise<unknown> {
-    const { signal, withInstance, timeoutMs = DEFAULT_TIMEOUT_MS } = given
+    const { signal, withInstance, timeoutMs } = given
     const headers = given.headers?.constructor === Object ? { ...given.headers } : given.headers
-    const untilMs = monitor.now() + timeoutMs
+    const untilMs = timeoutMs === undefined ? undefined : monitor.now() + timeoutMs
     signal?.throwIfAborted()
     return queue!.acquire(weight, timeoutMs, signal).then((lane) => {
-      const leftMs = Math.ceil(untilMs - monitor.now())
+      // The default timeout is for the replicas, which are not to blame for the length of a burst.
+      const leftMs = untilMs === undefined ? DEFAULT_TIMEOUT_MS : Math.ceil(untilMs - monitor.now())
       if (lane && leftMs > 0)
         return start(operation, { signal, withInstance, headers, timeoutMs: leftMs }, work, lane, weight)
-      if (lane) queue!.release(lane, weight)
+      if (lane) queue!.release(lane, weight, false)
       throw new RingError(
         'WAIT_TIMED_OUT',
-        `${shown(definition.name)} was not sent: it waited ${timeoutMs} ms for earlier calls to replicas. Await some calls before making more, or raise timeoutMs`,
+        `${shown(definition.name)} was not sent: it waited ${timeoutMs ?? DEFAULT_TIMEOUT_MS} ms for earlier calls to replicas. Await some calls before making more, or raise timeoutMs`,
       )
     })
   }

@@ -79,6 +79,34 @@ it('the wait counts towards the timeout of a call that starts', async () => {
   expect(await cluster.finish(Promise.all([late, filled]))).toContain('TIMEOUT')
 })
 
+it('calls without a timeout all succeed, although the burst takes minutes', async () => {
+  const { cluster, node, sleep } = await stage()
+  // The calls settle one by one, fast enough for the member to open no spare lane.
+  let last = Promise.resolve()
+  node.rpc(hold).handle(() => (last = last.then(sleep(80))))
+  const rpc = node.ring(wide).rpc(hold)
+  const calls = upTo(6 * RUNNING).map(() => codeOf(rpc.quorum('key', 0)))
+  expect(new Set(await cluster.finish(Promise.all(calls), 180_000))).toEqual(new Set(['resolved']))
+})
+
+it('calls without a timeout all fail within a minute if the replicas hang', async () => {
+  const { cluster, node, fill } = await stage()
+  await cluster.finish(fill(async (depth) => (depth === 0 ? undefined : new Promise(() => {})), 2 * RUNNING))
+  const rpc = node.ring(wide).rpc(hold)
+  const codes: unknown[] = []
+  const burst = () => {
+    for (let count = 0; count < 3 * RUNNING; count++) void codeOf(rpc.quorum('key', 1)).then((code) => codes.push(code))
+  }
+  burst()
+  const timed = codeOf(rpc.quorum('key', 0, { timeoutMs: 120_000 }))
+  burst()
+  await cluster.wait(29_000)
+  expect(codes).toEqual([])
+  await cluster.wait(32_000)
+  expect([codes.length, new Set(codes)]).toEqual([6 * RUNNING, new Set(['NO_QUORUM', 'WAIT_TIMED_OUT'])])
+  expect(await timed).toBe('resolved')
+})
+
 it('handlers that call the ring finish although their callers fill the member', async () => {
   const { cluster, node, ring, fill } = await stage()
   const nested = (depth: number) =>
