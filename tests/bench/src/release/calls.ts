@@ -1,6 +1,15 @@
 /** Times the everyday calls of two default nodes on loopback. Reads a call's name from each line of standard input. */
 import { createInterface } from 'node:readline'
-import { counter, createNode, defineKey, lastWriterMap, orSet } from '@hearsay/node'
+import {
+  counter,
+  createNode,
+  defineKey,
+  defineRequest,
+  defineRing,
+  type HearsayNode,
+  lastWriterMap,
+  orSet,
+} from '@hearsay/node'
 
 /** In CPU time, so that a busy machine neither shortens a round nor leaves its code unoptimized. */
 const ROUND_NS = 250e6
@@ -30,6 +39,26 @@ const names = Array.from({ length: 128 }, (_, index) => `name-${index}`)
 await ring.join()
 await b.topic('topic').subscribe(() => {})
 b.handle('echo', (body) => body)
+
+const store = defineRing('store', { replicationFactor: 3 })
+const put = defineRequest<{ n: number }, void>('put')
+/** A cluster of its own, which the first quorum write starts, so that it costs the other calls nothing. */
+const replicas: HearsayNode[] = []
+
+async function startReplicas(): Promise<void> {
+  for (const name of ['x', 'y', 'z']) {
+    const node = await createNode({ ...local, name, join: replicas.map(({ address }) => address) })
+    replicas.push(node)
+    node.rpc(put).handle(() => {})
+    await node.ring(store).join({ keepOnLeave: false, handover: { read: () => [], write() {}, drop() {} } })
+  }
+}
+
+async function writeQuorums(n: number, length: number): Promise<void> {
+  if (replicas.length === 0) await startReplicas()
+  const replicated = replicas[0]!.ring(store)
+  await Promise.all(Array.from({ length }, (_, at) => replicated.rpc(put).quorum(nameOf(n + at), { n })))
+}
 
 const nameOf = (n: number): string => names[n % names.length]!
 const ids = Array.from({ length: LARGE_ENTRIES }, (_, id) => id)
@@ -77,6 +106,8 @@ const calls: Readonly<Record<string, (n: number) => unknown>> = {
       if (value.size === 0) return ids.reduce((all, id) => all.add(`user-${id}`), value)
       return [...value].includes('guest') ? value.delete('guest') : value.add('guest')
     }),
+  'quorum write': (n) => writeQuorums(n, 1),
+  '64 quorum writes at once': (n) => writeQuorums(n, 64),
 }
 
 function cpuNs(): number {
@@ -106,4 +137,4 @@ async function round(call: (n: number) => unknown): Promise<number> {
 
 for await (const line of createInterface({ input: process.stdin }))
   console.log(line === 'list' ? JSON.stringify(Object.keys(calls)) : await round(calls[line]!))
-await Promise.all([a.close(), b.close()])
+await Promise.all([a, b, ...replicas].map((node) => node.close()))
