@@ -91,7 +91,7 @@ class Callee {
   begin(): Attempt {
     const attempt = this.unsent!
     this.unsent = undefined
-    this.attempts = [...this.attempts, attempt]
+    this.attempts = this.attempts.length === 0 ? [attempt] : [...this.attempts, attempt]
     return attempt
   }
 

@@ -2,14 +2,14 @@
 import { type RingKey, tokenOf } from '../lookup/ring-view.ts'
 import type { RequestTime } from '../options/ask-instance.ts'
 import type { FanOut } from '../requests/fan-out.ts'
-import type { ReplicaCall } from '../requests/replica-call.ts'
+import type { ReplicaCall, Sender } from '../requests/replica-call.ts'
 import type { RingLink } from './link.ts'
 import { PlacedCall, type PlacedRequest, type PlacedResponse, type PlacedTarget } from './placed-call.ts'
 
 /** Sends a request to the member that runs an instance. */
 export type AskPlaced = (to: PlacedTarget, name: string, body: unknown, time: RequestTime) => Promise<unknown>
 
-export class PlacedFanOut implements FanOut {
+export class PlacedFanOut implements FanOut, Sender<PlacedTarget> {
   readonly #call: ReplicaCall
   readonly #link: RingLink
   readonly #ask: AskPlaced
@@ -37,6 +37,10 @@ export class PlacedFanOut implements FanOut {
     return this.#run(keys.map(tokenOf), this.#call.partsOf([...items])).then(() => {})
   }
 
+  send(to: PlacedTarget, body: unknown, leftMs: number): Promise<unknown> {
+    return this.#ask(to, this.#call.name, body, this.#call.timeOf(leftMs))
+  }
+
   /** `bodyOf` returns the body for the keys with these indexes. */
   #run(
     tokens: PlacedRequest['tokens'],
@@ -45,11 +49,8 @@ export class PlacedFanOut implements FanOut {
   ): Promise<PlacedResponse[]> {
     const call = this.#call
     const { name, isRead, startedAtMs, timeoutMs, cancellation } = call
-    const send: PlacedRequest['send'] = (to, indexes, leftMs) => {
-      const body = bodyOf(indexes)
-      // A placed call lists its failures itself.
-      return call.ask({ id: to.id, body, counts: false, send: () => this.#ask(to, name, body, call.timeOf(leftMs)) })
-    }
+    // A placed call lists its failures itself.
+    const send: PlacedRequest['send'] = (to, indexes, leftMs) => call.ask(this, to, bodyOf(indexes), leftMs, false)
     return new PlacedCall(this.#link, {
       name,
       tokens,

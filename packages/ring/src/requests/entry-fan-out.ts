@@ -9,7 +9,7 @@ import { sendBatch } from './batch.ts'
 import { futureReplicas, replicasOf } from './call-replicas.ts'
 import type { FanOut } from './fan-out.ts'
 import { untilQuorum } from './quorum.ts'
-import type { ReplicaCall } from './replica-call.ts'
+import type { ReplicaCall, Sender } from './replica-call.ts'
 import { assertInstancesStay, assertZonesAreComplete } from './replica-conditions.ts'
 import type { SurveyedRing } from './ring-survey.ts'
 
@@ -27,7 +27,7 @@ export interface EntrySource {
   readonly system: Timers
 }
 
-export class EntryFanOut implements FanOut {
+export class EntryFanOut implements FanOut, Sender<InstanceView> {
   readonly #call: ReplicaCall
   readonly #ring: SurveyedRing
   readonly #source: EntrySource
@@ -122,23 +122,17 @@ export class EntryFanOut implements FanOut {
   }
 
   #ask(instance: InstanceView, body: unknown, counts = true): Promise<unknown> {
-    return this.#call.ask({
-      id: instance.id,
-      body,
-      counts,
-      send: () => this.#send(instance, body, this.#call.timeoutMs),
-      retry: (error) => this.#retry(instance, body, counts, error),
-    })
+    return this.#call.ask(this, instance, body, this.#call.timeoutMs, counts)
   }
 
-  #send(instance: InstanceView, body: unknown, leftMs: number): Promise<unknown> {
+  send(instance: InstanceView, body: unknown, leftMs: number): Promise<unknown> {
     const call = this.#call
     const { ask } = this.#source
     return ask(instance, call.name, body, call.timeOf(leftMs), undefined, call.isRead ? READ_TERMS : undefined)
   }
 
   /** Repeats a request for as long as it fails because the member of a new instance is not known yet. */
-  async #retry(instance: InstanceView, body: unknown, counts: boolean, firstError: unknown): Promise<unknown> {
+  async retry(instance: InstanceView, body: unknown, counts: boolean, firstError: unknown): Promise<unknown> {
     const { mayBeNew, system } = this.#source
     const until = this.#call.startedAtMs + this.#call.timeoutMs
     for (let error = firstError; ;) {
@@ -148,7 +142,7 @@ export class EntryFanOut implements FanOut {
       // No call waits for a new instance, so its request has to outlast the call.
       if (this.#call.isSettled && counts) throw error
       try {
-        return await this.#send(instance, body, until - system.now())
+        return await this.send(instance, body, until - system.now())
       } catch (next) {
         error = next
       }

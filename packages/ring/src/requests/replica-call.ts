@@ -42,15 +42,11 @@ export interface ReplicaSource {
   assertOpen(): void
 }
 
-/** One request to one instance. */
-export interface InstanceCall {
-  readonly id: string
-  readonly body: unknown
-  /** Whether a failure is listed in {@link ReplicaCall.failures}. */
-  readonly counts: boolean
-  send(): Promise<unknown>
+/** How a fan-out reaches an instance. Its methods take the place of closures, which every request would allocate. */
+export interface Sender<Target> {
+  send(to: Target, body: unknown, leftMs: number): Promise<unknown>
   /** Repeats a request that has failed, or rejects with its error. */
-  retry?(error: unknown): Promise<unknown>
+  retry?(to: Target, body: unknown, counts: boolean, error: unknown): Promise<unknown>
 }
 
 export class ReplicaCall {
@@ -137,18 +133,27 @@ export class ReplicaCall {
     return { timeoutMs: Math.max(0, leftMs), signal: this.#signal, headers: this.options.headers } as RequestTime
   }
 
-  /** Sends one request unless its replica is too slow, and records the outcome. */
-  async ask(call: InstanceCall): Promise<unknown> {
-    const { id } = call
-    const request = this.#monitored.start(id, call.body)
+  /**
+   * Sends one request unless its replica is too slow, and records the outcome. With `counts`, a failure is listed in
+   * {@link failures}.
+   */
+  async ask<Target extends { readonly id: string }>(
+    sender: Sender<Target>,
+    to: Target,
+    body: unknown,
+    leftMs: number,
+    counts: boolean,
+  ): Promise<unknown> {
+    const { id } = to
+    const request = this.#monitored.start(id, body)
     try {
       this.#source.monitor.assertKeepsUp(id)
       let response: unknown
       try {
-        response = await call.send()
+        response = await sender.send(to, body, leftMs)
       } catch (error) {
-        if (!call.retry) throw error
-        response = await call.retry(error)
+        if (!sender.retry) throw error
+        response = await sender.retry(to, body, counts, error)
       }
       if (response === NOT_NEEDED) return this.#monitored.cancelled(request)
       const parsed = this.#definition.parseAnswer(response, id)
@@ -157,7 +162,7 @@ export class ReplicaCall {
       return answer
     } catch (error) {
       this.#monitored.failed(request, error)
-      if (call.counts) this.failures.push({ instance: id, error })
+      if (counts) this.failures.push({ instance: id, error })
       throw error
     }
   }
