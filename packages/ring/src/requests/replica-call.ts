@@ -17,7 +17,10 @@ export interface ReplicaRequestOptions {
   readonly op?: OperationName | Operation | undefined
   /** Cancels the requests, and rejects the call with its reason. It has no effect once the call has settled. */
   readonly signal?: AbortSignal | undefined
-  /** How long each replica has to respond. Default 30 s. */
+  /**
+   * How long each replica has to respond, including any wait for the member's earlier calls. Default 30 s, from the end
+   * of that wait.
+   */
   readonly timeoutMs?: number | undefined
   /** Metadata for each handler's `context.headers`. Default: none. */
   readonly headers?: Readonly<Record<string, string>> | undefined
@@ -39,15 +42,11 @@ export interface ReplicaSource {
   assertOpen(): void
 }
 
-/** One request to one instance. */
-export interface InstanceCall {
-  readonly id: string
-  readonly body: unknown
-  /** Whether a failure is listed in {@link ReplicaCall.failures}. */
-  readonly counts: boolean
-  send(): Promise<unknown>
+/** How a fan-out reaches an instance. Its methods take the place of closures, which every request would allocate. */
+export interface Sender<Target> {
+  send(to: Target, body: unknown, leftMs: number): Promise<unknown>
   /** Repeats a request that has failed, or rejects with its error. */
-  retry?(error: unknown): Promise<unknown>
+  retry?(to: Target, body: unknown, counts: boolean, error: unknown): Promise<unknown>
 }
 
 export class ReplicaCall {
@@ -85,15 +84,20 @@ export class ReplicaCall {
     return this.options.timeoutMs ?? DEFAULT_TIMEOUT_MS
   }
 
-  async run<Result>(work: (fanOut: FanOut) => Promise<Result>, onSettled?: () => void): Promise<Result> {
+  async run<Result>(
+    work: (fanOut: FanOut) => Promise<Result>,
+    onSettled?: (hasSucceeded: boolean) => void,
+  ): Promise<Result> {
     const { signal } = this.options
     if (signal?.aborted) {
-      onSettled?.()
+      onSettled?.(false)
       throw signal.reason
     }
     const stopListening = signal && whenAborted(signal, () => this.cancellation.abort(signal.reason))
+    let hasSucceeded = false
     try {
       const result = await work(this.#fanOut)
+      hasSucceeded = true
       this.#monitored.settle(true)
       return result
     } catch (error) {
@@ -103,7 +107,7 @@ export class ReplicaCall {
       this.isSettled = true
       stopListening?.()
       if (this.isRead) this.cancellation.abort(NOT_NEEDED)
-      onSettled?.()
+      onSettled?.(hasSucceeded)
     }
   }
 
@@ -129,18 +133,27 @@ export class ReplicaCall {
     return { timeoutMs: Math.max(0, leftMs), signal: this.#signal, headers: this.options.headers } as RequestTime
   }
 
-  /** Sends one request unless its replica is too slow, and records the outcome. */
-  async ask(call: InstanceCall): Promise<unknown> {
-    const { id } = call
-    const request = this.#monitored.start(id, call.body)
+  /**
+   * Sends one request unless its replica is too slow, and records the outcome. With `counts`, a failure is listed in
+   * {@link failures}.
+   */
+  async ask<Target extends { readonly id: string }>(
+    sender: Sender<Target>,
+    to: Target,
+    body: unknown,
+    leftMs: number,
+    counts: boolean,
+  ): Promise<unknown> {
+    const { id } = to
+    const request = this.#monitored.start(id, body)
     try {
       this.#source.monitor.assertKeepsUp(id)
       let response: unknown
       try {
-        response = await call.send()
+        response = await sender.send(to, body, leftMs)
       } catch (error) {
-        if (!call.retry) throw error
-        response = await call.retry(error)
+        if (!sender.retry) throw error
+        response = await sender.retry(to, body, counts, error)
       }
       if (response === NOT_NEEDED) return this.#monitored.cancelled(request)
       const parsed = this.#definition.parseAnswer(response, id)
@@ -149,7 +162,7 @@ export class ReplicaCall {
       return answer
     } catch (error) {
       this.#monitored.failed(request, error)
-      if (call.counts) this.failures.push({ instance: id, error })
+      if (counts) this.failures.push({ instance: id, error })
       throw error
     }
   }
