@@ -627,6 +627,8 @@ export class Ring {
       const view = this.view()
       if (!this.#options.isDefined || !handover?.moves().isPlaced(view)) {
         assertCanCallReplicas(this.#options)
+        if (call.options.everyReplica)
+          throw invalidCall('rpc()', `takes everyReplica only while the ring ${this.key} has instances with handover`)
         return new EntryFanOut(call, this.#survey.of(view), entries)
       }
       this.#survey.assertHoldersAgree(view)

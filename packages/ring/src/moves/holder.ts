@@ -13,6 +13,7 @@ import type { InstanceCalls, InstanceRequest, InstanceResponse, PullOutcome, Pul
 import { Pull } from './pull.ts'
 import { formatRecord, type InstanceRecord } from './record.ts'
 import { Repair } from './repair.ts'
+import { keysToCopyAnew } from './stale-keys.ts'
 import { MAX_HOOK_MS, STALLED_HOOK_MS, TimedHooks } from './timed-hooks.ts'
 import type { Target } from './transfer.ts'
 import { NO_VOTE, voted } from './votes.ts'
@@ -50,6 +51,7 @@ export class Holder implements Target {
   isLeaving = false
   readonly #file: RecordStore | undefined
   readonly #cursors: Cursors
+  readonly #removesMarkers: boolean
   readonly #onClosed: () => void
   #unsubscribe: (() => void) | undefined
   /** The handlers that are running, with their start times, oldest first. */
@@ -62,7 +64,7 @@ export class Holder implements Target {
   #savedText: string | undefined
   /** The keys that are being dropped, and whether the instance has gained some of them again meanwhile. */
   #dropping = KeyRanges.none
-  #isDropInTheWay = false
+  #isDroppingOwn = false
   #isClosed = false
 
   constructor(
@@ -79,6 +81,7 @@ export class Holder implements Target {
     this.link = link
     this.hooks = new TimedHooks(hooks, link.host.system)
     this.#file = file
+    this.#removesMarkers = hooks.removesMarkers === true
     this.repair = new Repair(this, {
       repairSignal: () => this.#repairSignal(),
       onFailure: (reason) => link.reportFailure(id, new RingError('MOVE_FAILED', reason)),
@@ -149,6 +152,7 @@ export class Holder implements Target {
   /** Called for each admitted request, with its handler's promise if that is asynchronous. */
   handling(handler: Promise<unknown> | undefined, request: Revocable): void {
     this.hasServed = true
+    this.#noteServed()
     if (handler === undefined) return
     this.#running.set(handler, { startMs: this.link.host.system.now(), request })
     void handler.then(() => this.#running.delete(handler))
@@ -210,8 +214,13 @@ export class Holder implements Target {
     return own !== undefined && this.link.driving.has(own.run) // mutant: own-run-fills
   }
 
+  get #isDropInTheWay(): boolean {
+    return this.#isDroppingOwn || this.record.stale !== undefined
+  }
+
   get #surplus(): KeyRanges {
-    const { layout, held, mustSpread } = this.record
+    const { layout, held, mustSpread, stale } = this.record
+    if (stale && !this.#isClosed) return KeyRanges.ofBounds(stale)
     // An instance that was removed in its absence keeps its data until it has joined again.
     const mayDrop = layout?.move === null && (this.hasData || (this.isLeaving && !this.seat)) && !mustSpread
     return mayDrop && !this.#isClosed
@@ -228,16 +237,29 @@ export class Holder implements Target {
         record.held = [...KeyRanges.ofBounds(record.held).without(this.#dropping).bounds]
         this.stored = this.stored.without(this.#dropping)
         this.#hold()
-        this.#isDropInTheWay = false
+        if (record.stale) await this.#forgetStale()
+        this.#isDroppingOwn = false
       }
     } catch (cause) {
       const message = `${this.id} has not dropped the keys that it has lost in the ring ${this.link.key}`
       throw new RingError('HOOK_FAILED', `${message}: ${messageOf(cause)}`, { cause })
     } finally {
       this.#dropping = KeyRanges.none
-      this.#isDropInTheWay = false
+      this.#isDroppingOwn = false
       this.#drop = undefined
     }
+  }
+
+  /** A restart must not drop the keys again once writes or copies of them have been acknowledged. */
+  async #forgetStale(): Promise<void> {
+    this.#setStale(KeyRanges.ofBounds(this.record.stale!).without(this.#dropping))
+    this.#isDroppingOwn = true
+    await this.save()
+  }
+
+  #setStale(keys: KeyRanges): void {
+    if (keys.isEmpty) delete this.record.stale
+    else this.record.stale = [...keys.bounds]
   }
 
   #repairSignal(): AbortSignal | undefined {
@@ -264,10 +286,20 @@ export class Holder implements Target {
     this.#pull = undefined
     this.#cursors.closeAll()
     this.stored = this.stored.union(KeyRanges.ofBounds(record.held))
+    if (this.#removesMarkers && !isSameVersion(before, layout)) {
+      const { placement } = this.link
+      const copied = placement ? keysToCopyAnew(placement, this.id, this.hasData, record) : KeyRanges.none
+      this.#setStale(copied.within(this.stored))
+    }
+    this.#noteServed()
     this.#hold()
-    this.#isDropInTheWay = this.link.placement?.rangesOf(this.id).overlaps(this.#dropping) ?? false
+    this.#isDroppingOwn = this.link.placement?.rangesOf(this.id).overlaps(this.#dropping) ?? false
     // The instance's own routine repeats and reports a drop that fails.
     void droppable(this.dropSurplus())
+  }
+
+  #noteServed(): void {
+    if (this.#removesMarkers && this.#state === 'serving') this.record.servedEpoch = this.record.layout!.epoch
   }
 
   #hold(): void {
@@ -288,7 +320,9 @@ export class Holder implements Target {
 
   async #copyAll(pull: Pull, layout: Layout, absent: readonly string[]): Promise<PullOutcome> {
     if (this.#isDropInTheWay) await this.dropped // mutant: copy-after-drop
+    const failure = this.record.stale && (await this.dropSurplus().catch(messageOf))
     if (this.record.layout !== layout) return { outcome: 'running' }
+    if (this.record.stale) return { outcome: 'failed', reason: failure ?? `${this.id} is closed`, isOfWrite: true }
     const outcome = await pull.run(copiesOf(Placement.of(layout), absent).filter(({ target }) => target === this.id))
     if (outcome.outcome !== 'done' || this.record.layout !== layout) return outcome
     if (this.#isFilling) {

@@ -70,6 +70,8 @@ export interface Layout extends Version {
   /** What the latest steps have replaced, newest first. A caller needs it for the layouts that it has skipped. */
   readonly past?: readonly Replaced[]
   readonly copies?: CopyHistory
+  /** The epoch of the latest commit that may have given up acknowledged writes. */
+  readonly lossEpoch?: number
 }
 
 /** How many copies of each key a ring has had. */
@@ -90,7 +92,12 @@ interface Replaced {
 export type Step = { readonly stamp: number } & (
   | { readonly kind: 'begin'; readonly move: Move; readonly seat: Seat | null; readonly companions?: readonly Seat[] }
   /** `absent` names the instances that should have copied keys, and could not be reached. */
-  | { readonly kind: 'commit'; readonly absent: readonly string[]; readonly copies?: CopyHistory }
+  | {
+      readonly kind: 'commit'
+      readonly absent: readonly string[]
+      readonly copies?: CopyHistory
+      readonly isLossy?: true
+    }
   | { readonly kind: 'abort' }
 )
 
@@ -146,7 +153,7 @@ function applied(layout: Layout, step: Step): Layout {
   const lacks = ({ id, isLacking }: Seat): boolean =>
     filled.includes(id) ? false : isLacking || step.absent.includes(id) // mutant: absent-lacks
   const seats = seatsOf(layout, 'future').map((seat) => ({ ...seat, isLacking: lacks(seat) }))
-  return { ...next, seats, ...(step.copies && { copies: step.copies }) }
+  return { ...next, seats, ...(step.copies && { copies: step.copies }), ...(step.isLossy && { lossEpoch: epoch }) }
 }
 
 /** Returns a layout from a peer or a file. Throws {@link RingError} MOVE_FAILED if it is malformed or too large. */

@@ -245,6 +245,14 @@ class Mover {
     return { share: rangesOfGroups(lost).share, ids: [...gone].sort() }
   }
 
+  /** Whether the move goes on without a quorum of some key's replicas. */
+  #isLossy({ movedGroups, seats }: Placement): boolean {
+    const isMissing = (id: string): boolean => seats.get(id)!.isLacking || this.#link.routeTo(id) === undefined
+    return (
+      this.move.acceptsLoss && movedGroups.some(({ current }) => current.filter(isMissing).length >= quorumOf(current))
+    )
+  }
+
   async #awaitTurn(layout: Layout): Promise<void> {
     const link = this.#link
     if (layout.move!.companions?.some(({ run }) => run === this.move.run)) {
@@ -272,7 +280,13 @@ class Mover {
     this.#commit = { stamp: this.#link.randomId(), epoch: layout.epoch + 1 }
     this.#loss = this.#lossIn(placement)
     const copies = this.#copiesAfter(placement)
-    await this.#decide(layout, { kind: 'commit', absent, copies, stamp: this.#commit.stamp })
+    await this.#decide(layout, {
+      kind: 'commit',
+      absent,
+      copies,
+      stamp: this.#commit.stamp,
+      ...(this.#isLossy(placement) && { isLossy: true }),
+    })
   }
 
   #copiesAfter(placement: Placement): CopyHistory {

@@ -32,6 +32,8 @@ export interface PlacedRequest {
   readonly instance?: string | undefined
   /** Whether the replicas that are still copying a key can do without the request. */
   readonly isRead: boolean
+  /** Whether the call needs every replica instead of a quorum. */
+  readonly needsAll: boolean
   readonly startedAtMs: number
   readonly timeoutMs: number
   /** Cancels the requests. */
@@ -234,15 +236,15 @@ export class PlacedCall {
   /** Whether enough of an item's current replicas, and for a write of its future ones, pass a test. */
   #hasQuorum({ current, future }: Replicas, item: number, test: (callee: Callee, item: number) => boolean): boolean {
     const { seats } = this.#placement!
-    const { instance, isRead } = this.#request
+    const { instance, isRead, needsAll } = this.#request
     const passes = (id: string): boolean => test.call(this, this.#callee(id), item)
     if (instance !== undefined) return passes(instance) && (!isRead || seats.get(instance)?.isLacking === false)
-    const quorum = quorumOf(current)
+    const quorum = needsAll ? current.length : quorumOf(current)
     let count = 0
     for (const id of current) if (count < quorum && passes(id) && !seats.get(id)!.isLacking) count++
     if (count < quorum) return false
     // mutant: future-quorum
-    return isRead || future === current || future.filter(passes).length >= quorumOf(future)
+    return isRead || future === current || future.filter(passes).length >= (needsAll ? future.length : quorumOf(future))
   }
 
   #mayRespond(callee: Callee, item: number): boolean {

@@ -56,6 +56,7 @@ export class PlacedFanOut implements FanOut, Sender<PlacedTarget> {
       tokens,
       instance,
       isRead,
+      needsAll: call.options.everyReplica === true,
       startedAtMs,
       timeoutMs,
       cancellation,

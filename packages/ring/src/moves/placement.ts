@@ -49,7 +49,7 @@ export class Placement {
   #previous: Layout | undefined
 
   static of(layout: Layout): Placement {
-    return Placement.#known.getOrInsertComputed(layout, () => new Placement(layout))
+    return Placement.#known.get(layout) ?? Placement.#known.getOrInsert(layout, new Placement(layout))
   }
 
   private constructor(layout: Layout) {

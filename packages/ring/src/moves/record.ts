@@ -20,6 +20,10 @@ export interface InstanceRecord {
   mustSpread: boolean
   /** The bounds of the ranges that the instance has stored and not dropped. */
   held: readonly number[]
+  /** With `removesMarkers`: the bounds of the ranges that it has to drop before it takes part in the layout's move. */
+  stale?: readonly number[]
+  /** With `removesMarkers`: the epoch of the latest layout in which it has served. */
+  servedEpoch?: number
   /** Grows while the instance runs. If a peer knows a higher one, the volume is an old copy. */
   generation: number
   /** The latest generations that other instances have reported, as pairs of an id and a number. */

@@ -134,6 +134,7 @@ export class RingMoves {
     // The only instance of a ring has whatever is left of its data.
     const isSole = seat?.zone === zone && record.layout!.seats.length === 1
     if (!(keepOnLeave && record.isKept) && !isSole) record.filled = null // mutant: empty-unless-kept
+    if (handover!.isNew && !isSole) record.filled = null // mutant: new-storage
     this.#assertHasHooks(id)
     record.isKept = keepOnLeave
     const earlierDrop = this.#drops.get(id)

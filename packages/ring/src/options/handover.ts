@@ -17,4 +17,11 @@ export interface Handover<Item = unknown> {
   write(items: Item[]): unknown
   /** Deletes the items whose keys are in `ranges`. Other instances have them. */
   drop(ranges: KeyRanges): unknown
+  /**
+   * Set it if the program removes the marker of a deletion once every replica has it. An instance that gains keys then
+   * first drops what it has left of them, which could bring a deleted item back. It keeps what may be the last copy.
+   */
+  readonly removesMarkers?: boolean | undefined
+  /** Set it if the storage has just been created. The instance then copies its keys, whatever its `dataDir` says. */
+  readonly isNew?: boolean | undefined
 }

@@ -22,6 +22,11 @@ export interface ReplicaRequestOptions {
    * of that wait.
    */
   readonly timeoutMs?: number | undefined
+  /**
+   * In a ring with `handover`, wait for all replicas instead of a majority, during a move also for the future ones. The
+   * call then rejects while any of them is stopped. Default false.
+   */
+  readonly everyReplica?: boolean | undefined
   /** Metadata for each handler's `context.headers`. Default: none. */
   readonly headers?: Readonly<Record<string, string>> | undefined
 }

@@ -85,13 +85,14 @@ export interface ReplicaRpc<Definition extends RequestDefinition> {
   ): Promise<RequestTypes<Definition>['answer']>
 }
 
-const OPTIONS = ['op', 'signal', 'timeoutMs', 'headers']
+const OPTIONS = ['op', 'signal', 'timeoutMs', 'headers', 'everyReplica']
 const BATCH_OPTIONS = ['key', ...OPTIONS]
 const RESPONSE_OPTIONS = ['withInstance', ...OPTIONS]
 const NO_OPTIONS = {}
 const checks = {
   signal: abortSignal,
   withInstance: flag,
+  everyReplica: flag,
   timeoutMs: must('a number of milliseconds', (value) => typeof value === 'number' && value >= 0),
 }
 const batchChecks = { key: required(callable) }
@@ -191,7 +192,7 @@ export function replicaRpc<Definition extends RequestDefinition>(
   }
 
   function startLater(operation: Operation, given: CallOptions, work: Work, weight: number): Promise<unknown> {
-    const { signal, withInstance, timeoutMs } = given
+    const { signal, withInstance, everyReplica, timeoutMs } = given
     const headers = given.headers?.constructor === Object ? { ...given.headers } : given.headers
     const untilMs = timeoutMs === undefined ? undefined : monitor.now() + timeoutMs
     signal?.throwIfAborted()
@@ -199,7 +200,7 @@ export function replicaRpc<Definition extends RequestDefinition>(
       // The default timeout is for the replicas, which are not to blame for the length of a burst.
       const leftMs = untilMs === undefined ? DEFAULT_TIMEOUT_MS : Math.ceil(untilMs - monitor.now())
       if (lane && leftMs > 0)
-        return start(operation, { signal, withInstance, headers, timeoutMs: leftMs }, work, lane, weight)
+        return start(operation, { signal, withInstance, everyReplica, headers, timeoutMs: leftMs }, work, lane, weight)
       if (lane) queue!.release(lane, weight, false)
       throw new RingError(
         'WAIT_TIMED_OUT',
