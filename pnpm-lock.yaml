@@ -681,6 +681,27 @@ importers:
         specifier: 'catalog:'
         version: 2.0.3(bare-buffer@3.7.5)(supports-color@7.2.0)
 
+  packages/extensions/map:
+    dependencies:
+      '@hearsay/encoding':
+        specifier: workspace:*
+        version: link:../../support/encoding
+      '@hearsay/messaging':
+        specifier: workspace:*
+        version: link:../messaging
+      '@hearsay/node':
+        specifier: link:../../../apps/node
+        version: link:../../../apps/node
+      '@hearsay/ring':
+        specifier: workspace:*
+        version: link:../../ring
+      '@hearsay/runtime':
+        specifier: workspace:*
+        version: link:../../support/runtime
+      '@types/node':
+        specifier: '*'
+        version: 26.6.13
+
   packages/extensions/messaging:
     dependencies:
       '@hearsay/encoding':

@@ -30,6 +30,7 @@ const layers = {
   'packages/operations/admin': { kv: 'any', membership: 'type', ring: 'type', wire: 'type' },
   'packages/support/simulator': { wire: 'any', transport: 'any', membership: 'any' },
   'packages/extensions/sharding': { encoding: 'any', node: 'type' },
+  'packages/extensions/map': { encoding: 'any', messaging: 'any', ring: 'any', node: 'type' },
   'packages/extensions/socket.io-adapter': { node: 'type' },
   'packages/operations/config': { node: 'any', 'ring-stores': 'type' },
   'packages/operations/cli': {
@@ -123,6 +124,7 @@ const folders = {
     'announcements',
     'api',
   ],
+  'packages/extensions/map': ['storage', 'calls', 'replica', 'api', 'adapters'],
   'packages/extensions/sharding': ['copies', 'databases', 'placement', 'storage', 'calls', 'keys', 'handover', 'api'],
 }
 const isEntryPoint = (file) => /\/src\/(index|internal|contract|laws|wrappers)\.ts$/.test(file)

@@ -144,6 +144,7 @@ export class DataDir {
       this.#abandon('another node has taken over the dataDir lock', file),
     )
     store.files = {
+      path,
       incarnationStore: this.incarnationStore,
       tokenStore: (ringKey, instanceId) => this.tokenStore(ringKey, instanceId),
       open: () => (this.#opening = this.#openAtStart()),

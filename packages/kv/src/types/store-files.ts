@@ -2,6 +2,7 @@ import type { ProblemFields } from '@hearsay/runtime'
 
 /** @internal The directory in which a store is saved, as the other parts of its member find it. */
 export interface StoreFiles {
+  readonly path: string
   readonly incarnationStore: { load(): Promise<number | undefined>; save(incarnation: number): Promise<void> }
   /** Returns where an instance of a ring saves its tokens. */
   tokenStore(ringKey: string, instanceId: string): object

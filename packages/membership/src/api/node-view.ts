@@ -1,5 +1,6 @@
 /** A member in the shape of a node. `createNode` returns one, and the packages that take a node get one. */
 import type { ProblemLogger } from '@hearsay/runtime'
+import type { MemberClient } from '@hearsay/runtime/internal'
 import type { Keyring } from '@hearsay/wire'
 import type { MemberlistMetrics } from '../io/metrics.ts'
 import type { TaggedMember, TaggedMemberEvent } from '../options/member-tags.ts'
@@ -22,7 +23,7 @@ interface Memberlist {
   readonly settings: MemberlistSettings
   readonly parts: Parts
   readonly isStarting: boolean
-  readonly shutdown: { readonly isLeaving: boolean }
+  readonly shutdown: { readonly isLeaving: boolean; readonly clients: Set<MemberClient> }
   readonly seeds: Seeds
   members(filter?: unknown): readonly TaggedMember[]
   member(name: string): TaggedMember | undefined
@@ -81,6 +82,14 @@ export class NodeView {
 
   get sharedLogger(): ProblemLogger | undefined {
     return this.#memberlist.settings.logger
+  }
+
+  get dataDir(): string | undefined {
+    return this.#memberlist.parts.store?.files?.path
+  }
+
+  addClient(client: MemberClient): void {
+    this.#memberlist.shutdown.clients.add(client)
   }
 
   members(filter?: unknown): readonly TaggedMember[] {

@@ -71,7 +71,9 @@ export interface StorePart extends MeasuredPart {
   readonly isMergingState: boolean
   readonly hasRestoredData: boolean
   /** The directory in which the store is saved. */
-  readonly files: { readonly incarnationStore: IncarnationStore; open(): Promise<void> } | undefined
+  readonly files:
+    | { readonly path: string; readonly incarnationStore: IncarnationStore; open(): Promise<void> }
+    | undefined
   /** Connects to the other parts, before the member listens. */
   connect(): void
   /** Resolves when the state of the seeds is readable. */

@@ -1,0 +1,5 @@
+export type { MapMetrics, ReplicatedMap } from './api/map.ts'
+export type { MapCallOptions, MapOptions, MapSetOptions } from './api/options.ts'
+export { replicatedMap } from './api/replicated-map.ts'
+export { MapError, type MapErrorCode } from './errors.ts'
+export { type MapStorage, sqliteFile } from './storage/storage.ts'

@@ -1,0 +1,54 @@
+/** The ring and the requests of one map, and the times on which all of its members rely. */
+import { defineRequest } from '@hearsay/messaging'
+import { defineRing, type RingDefinition } from '@hearsay/ring'
+import type { RequestDefinition } from '@hearsay/runtime/internal'
+import type { Entry, Version } from './entry.ts'
+
+/** Maximum time from the first request of a call to the last response, in milliseconds. */
+export const CALL_MS = 30_000
+/** How long after its deadline an entry may still get an extension that began in time. It then becomes a marker. */
+export const EXPIRY_GRACE_MS: number = CALL_MS + 5000
+/** How long a replica keeps a marker that all replicas have. It outlasts every call and every batch of a copy. */
+export const MARKER_DELAY_MS = 120_000
+/** Number of keys in a full response to `list`. */
+export const LIST_PAGE_KEYS = 512
+
+/** The clocks of a replica. */
+export interface Clocks {
+  /** The highest counter of any write of its keys, including those whose markers are gone. */
+  readonly counter: number
+  readonly wallMs: number
+}
+
+/** An item of the handover: an entry, or the counter of the source. */
+export type Item = Entry | number
+
+export interface Protocol {
+  readonly ring: RingDefinition
+  /** Returns the entry of a key. */
+  readonly read: RequestDefinition<string, Clocks & { readonly entry: Entry | null }>
+  /** The first step of a `set`, which needs no entry. `maxBytes` is set if the replica has no capacity for the value. */
+  readonly prepare: RequestDefinition<
+    { readonly key: string; readonly valueBytes: number },
+    Clocks & { readonly maxBytes: number | null }
+  >
+  /** Merges entries, and responds when they are durable. */
+  readonly merge: RequestDefinition<readonly Entry[], void>
+  /** Says that all replicas have these markers. */
+  readonly settle: RequestDefinition<readonly Version[], void>
+  /** Returns the next keys with a value, ordered by their hashes and then by their bytes. */
+  readonly list: RequestDefinition<{ readonly after: string | null }, readonly string[]>
+}
+
+export function protocolOf(name: string): Protocol {
+  const key = `map/${name}`
+  const request = (verb: string): never => defineRequest(`${key}/${verb}`) as never
+  return {
+    ring: defineRing(key, { replicationFactor: 3 }),
+    read: request('read'),
+    prepare: request('prepare'),
+    merge: request('merge'),
+    settle: request('settle'),
+    list: request('list'),
+  }
+}

@@ -1,0 +1,200 @@
+/** The entries of one replica. */
+import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite'
+import { fnv1a32, type KeyRange } from '@hearsay/ring'
+import { ENTRY_OVERHEAD_BYTES, type Entry, sizeOf, type Version } from '../entry.ts'
+import type { MapSystem } from '../system.ts'
+import { prepareSchema } from './schema.ts'
+import { Transactions } from './transactions.ts'
+
+/** Maximum number of rows that one statement reads or deletes, so that it does not hold up the event loop. */
+export const PAGE_ROWS = 512
+/** A page of entries also ends after this many bytes. */
+const PAGE_BYTES = 256 * 1024
+
+export interface Totals {
+  entries: number
+  markers: number
+  bytes: number
+}
+
+/** A row that the sweeper has to look at. */
+export interface Due extends Version {
+  readonly isMarker: 0 | 1
+}
+
+/** A place in the order of the keys: a hash, and a key with that hash. The empty key comes before all others. */
+type Position = readonly [hash: number, key: string]
+
+const ENTRY = 'key, counter, nonce, extension, deadline_ms, value'
+const SIZE = `octet_length(key) + ifnull(length(value), 0) + ${ENTRY_OVERHEAD_BYTES}`
+const ROW = 'hash = ? AND key = ?'
+const VERSION = `${ROW} AND counter = ? AND nonce = ?`
+const deleteWhere = (condition: string): string =>
+  `DELETE FROM entries WHERE rowid IN (SELECT rowid FROM entries WHERE ${condition} LIMIT ${PAGE_ROWS})
+   RETURNING ${SIZE}, value IS NULL`
+
+const SQL = {
+  get: `SELECT ${ENTRY} FROM entries WHERE ${ROW}`,
+  size: `SELECT ${SIZE} FROM entries WHERE ${ROW}`,
+  put: `INSERT INTO entries (hash, ${ENTRY}, due_ms) VALUES (?, ?, ?, ?, ?, ?, ?, ?)
+    ON CONFLICT DO UPDATE SET counter = excluded.counter, nonce = excluded.nonce, extension = excluded.extension,
+      deadline_ms = excluded.deadline_ms, value = excluded.value, due_ms = excluded.due_ms, settled_at = NULL`,
+  scan: `SELECT ${ENTRY} FROM entries WHERE (hash, key) > (?, ?) AND hash <= ? ORDER BY hash, key LIMIT ${PAGE_ROWS}`,
+  keys: 'SELECT key FROM entries WHERE (hash, key) > (?, ?) AND value IS NOT NULL ORDER BY hash, key LIMIT ?',
+  due: `SELECT key, counter, nonce, value IS NULL FROM entries WHERE due_ms <= ? ORDER BY due_ms LIMIT ${PAGE_ROWS}`,
+  postpone: `UPDATE entries SET due_ms = ? WHERE ${VERSION} AND due_ms <= ?`,
+  settle: `UPDATE entries SET due_ms = NULL, settled_at = ? WHERE ${VERSION} AND value IS NULL AND settled_at IS NULL`,
+  hasSettled: 'SELECT 1 FROM entries WHERE settled_at <= ? LIMIT 1',
+  removeSettled: deleteWhere('settled_at <= ?'),
+  removeRange: deleteWhere('hash BETWEEN ? AND ?'),
+  totals: `SELECT count(length(value)), count(*) - count(length(value)), total(${SIZE}) FROM entries`,
+  counter: 'SELECT counter FROM clock',
+  saveCounter: 'INSERT OR REPLACE INTO clock VALUES (1, ?)',
+}
+
+type EntryRow = [string, number, number, number, number | null, Uint8Array | null]
+
+/** Replicas compare items by their encoding, so the properties always have this order. */
+const entryOf = ([key, counter, nonce, extension, deadlineMs, value]: EntryRow): Entry => ({
+  key,
+  counter,
+  nonce,
+  extension,
+  deadlineMs,
+  value,
+})
+
+export const sizeOfEntry = (entry: Entry | null): number => (entry ? sizeOf(entry.key, entry.value?.length ?? 0) : 0)
+
+export class Table {
+  // Invariants: `totals` describes the rows, including uncommitted ones. `counter` is at least that of every row that
+  // the table has ever had, and a commit saves it with them.
+  totals: Totals
+  counter: number
+  /** Whether nothing has ever been committed. */
+  readonly isNew: boolean
+  readonly #database: DatabaseSync
+  readonly #sql: Record<keyof typeof SQL, StatementSync>
+  readonly #transactions: Transactions
+
+  constructor(database: DatabaseSync, system: MapSystem) {
+    prepareSchema(database)
+    // The ticks of a sweeper start at 0.
+    database.exec('UPDATE entries SET settled_at = 0 WHERE settled_at > 0')
+    const statements = Object.entries(SQL).map(([name, sql]) => [name, database.prepare(sql, { returnArrays: true })])
+    this.#database = database
+    this.#sql = Object.fromEntries(statements)
+    const [entries, markers, bytes] = this.#row<[number, number, number]>('totals')!
+    const saved = this.#row<[number]>('counter')
+    this.totals = { entries, markers, bytes }
+    this.counter = saved?.[0] ?? 0
+    this.isNew = saved === undefined
+    let before = this.totals
+    this.#transactions = new Transactions(database, system, {
+      onBegin: () => (before = { ...this.totals }),
+      beforeCommit: () => this.#sql.saveCounter.run(this.counter),
+      onRollback: () => (this.totals = before),
+    })
+  }
+
+  /** Set while writes are not committed. */
+  get committed(): Promise<void> | undefined {
+    return this.#transactions.committed
+  }
+
+  get(key: string): Entry | null {
+    const row = this.#row<EntryRow>('get', fnv1a32(key), key)
+    return row ? entryOf(row) : null
+  }
+
+  sizeOf(key: string): number {
+    return this.#row<[number]>('size', fnv1a32(key), key)?.[0] ?? 0
+  }
+
+  /** Replaces `old`, which is the key's entry. The sweeper looks at the new one from `dueMs` on. */
+  put(entry: Entry, old: Entry | null, dueMs: number | null): void {
+    const { key, counter, nonce, extension, deadlineMs, value } = entry
+    this.#transactions.write(() =>
+      this.#sql.put.run(fnv1a32(key), key, counter, nonce, extension, deadlineMs, value, dueMs),
+    )
+    this.counter = Math.max(this.counter, counter)
+    if (old) this.#count(-1, sizeOfEntry(old), old.value === null)
+    this.#count(1, sizeOfEntry(entry), value === null)
+  }
+
+  raiseCounter(counter: number): void {
+    this.#transactions.write(() => (this.counter = Math.max(this.counter, counter)))
+  }
+
+  /** Holds no statement open between pages, so that writes can go on. */
+  *scan({ start, end }: KeyRange): Generator<Entry> {
+    for (let after: Position = [start, '']; ;) {
+      const page: Entry[] = []
+      let bytes = 0
+      for (const row of this.#sql.scan.iterate(...after, end)) {
+        page.push(entryOf(row as unknown as EntryRow))
+        bytes += page.at(-1)!.value?.length ?? 0
+        if (bytes >= PAGE_BYTES) break
+      }
+      yield* page
+      if (page.length < PAGE_ROWS && bytes < PAGE_BYTES) return
+      after = positionOf(page.at(-1)!.key)
+    }
+  }
+
+  /** Returns the next keys that have a value. */
+  keys(after: string | null, limit: number): string[] {
+    return this.#rows<[string]>('keys', ...(after === null ? [0, ''] : positionOf(after)), limit).map(([key]) => key)
+  }
+
+  due(wallMs: number): Due[] {
+    const rows = this.#rows<[string, number, number, 0 | 1]>('due', wallMs)
+    return rows.map(([key, counter, nonce, isMarker]) => ({ key, counter, nonce, isMarker }))
+  }
+
+  /** Has no effect if the row is no longer due at `wallMs`. */
+  postpone({ key, counter, nonce }: Version, wallMs: number, dueMs: number): void {
+    this.#transactions.write(() => this.#sql.postpone.run(dueMs, ...positionOf(key), counter, nonce, wallMs))
+  }
+
+  /** Records the tick at which all replicas were known to have this marker. */
+  settle({ key, counter, nonce }: Version, tick: number): void {
+    this.#transactions.write(() => this.#sql.settle.run(tick, ...positionOf(key), counter, nonce))
+  }
+
+  /** Removes a page of the markers that were settled by this tick. Returns the number of rows. */
+  removeSettled(tick: number): number {
+    return this.#row('hasSettled', tick) ? this.#remove('removeSettled', tick) : 0
+  }
+
+  /** Removes a page of the rows in a range. Returns their number. */
+  removeRange({ start, end }: KeyRange): number {
+    return this.#remove('removeRange', start, end)
+  }
+
+  close(): void {
+    this.#transactions.commit()
+    if (this.#database.isOpen) this.#database.close()
+  }
+
+  #remove(name: keyof typeof SQL, ...args: SQLInputValue[]): number {
+    const rows = this.#transactions.write(() => this.#rows<[number, 0 | 1]>(name, ...args))
+    for (const [size, isMarker] of rows) this.#count(-1, size, isMarker === 1)
+    return rows.length
+  }
+
+  #count(sign: 1 | -1, size: number, isMarker: boolean): void {
+    this.totals[isMarker ? 'markers' : 'entries'] += sign
+    this.totals.bytes += sign * size
+  }
+
+  #row<Row>(name: keyof typeof SQL, ...args: SQLInputValue[]): Row | undefined {
+    return this.#sql[name].get(...args) as Row | undefined
+  }
+
+  #rows<Row>(name: keyof typeof SQL, ...args: SQLInputValue[]): Row[] {
+    return this.#sql[name].all(...args) as Row[]
+  }
+}
+
+const positionOf = (key: string): Position => [fnv1a32(key), key]
