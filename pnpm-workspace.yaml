@@ -20,6 +20,7 @@ catalog:
   "@exodus/bytes": 1.16.0
   "@fastify/websocket": 11.3.8
   "@hono/node-server": 2.2.0
+  "@keyv/test-suite": 2.1.2
   "@kubernetes/client-node": 2.0.3
   "@msgpack/msgpack": 3.1.6
   "@nestjs/common": 12.9.0
@@ -38,11 +39,13 @@ catalog:
   "@socket.io/redis-emitter": 5.1.0
   "@socket.io/redis-streams-adapter": 0.3.1
   "@types/express": 5.0.6
+  "@types/express-session": 1.19.0
   "@types/pg": 8.23.1
   "@types/ws": 8.18.2
   ajv: 8.21.0
   ajv-formats: 3.0.1
   axe-core: 4.14.2
+  cache-manager: 8.0.1
   # The major version that etcd3 depends on, since it takes its policies.
   cockatiel: 3.2.1
   commander: 15.1.0
@@ -51,11 +54,15 @@ catalog:
   eventsource-parser: 4.1.5
   express: 5.3.0
   express-rate-limit: 8.7.6
+  express-session: 1.19.0
   fastest-levenshtein: 1.0.16
   fastify: 5.12.10
   github-slugger: 2.0.0
   hono: 5.0.10
   ioredis: 6.2.0
+  keyv: 6.3.0
+  # The major version that @keyv/test-suite is written for.
+  keyv-5: npm:keyv@5.6.0
   # A driver that `sqliteStorage` supports, and that an example of the release imports.
   libsql: 0.5.29
   lru-cache: 11.6.12
@@ -104,6 +111,11 @@ overrides:
   moleculer>ioredis:peer: "6"
   # sdk-trace-node and its dependencies predate this version of the API.
   "@opentelemetry/*>@opentelemetry/api:peer": ^1.10.0
+  # The suite imports none of these: it is passed our Vitest, and each version of Keyv.
+  "@keyv/test-suite>sqlite3": "-"
+  "@keyv/test-suite>vitest": "-"
+  "@keyv/test-suite>@vitest/coverage-v8": "-"
+  "@keyv/test-suite>keyv:peer": "6"
 engineStrict: true
 strictPeerDependencies: true
 # The installed pnpm is used. `devEngines` in package.json says the same to a pnpm that builds hearsay as a git

@@ -1,3 +1,5 @@
+export { type KeyvStore, keyvStore } from './adapters/keyv-store.ts'
+export { type SessionStore, type SessionStoreOptions, sessionStore } from './adapters/session-store.ts'
 export type { MapMetrics, ReplicatedMap } from './api/map.ts'
 export type { MapCallOptions, MapOptions, MapSetOptions } from './api/options.ts'
 export { replicatedMap } from './api/replicated-map.ts'
