@@ -9,6 +9,7 @@
 //   npm run bench -- --leave [--quick]
 //   npm run bench -- --release [--only key.set,request] [--commit REF] [--quick]
 //   npm run bench -- --handover [--only throughput] [--quick] [--json] [--write] [--profile DIR]
+//   npm run bench -- --map [--only latency,capacity] [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --quorum [--only redis] [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --heap [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --start [--quick] [--json] [--write] [--checkout DIR]
@@ -37,6 +38,7 @@ import { handover } from './handover/main.mjs'
 import { heap } from './heap/main.mjs'
 import { largeState } from './large-state.mjs'
 import { leaveCost } from './leave.mjs'
+import { map } from './map/main.mjs'
 import { messaging } from './messaging/main.mjs'
 import { ourSide } from './our-side.mjs'
 import { measurePackages } from './packages.mjs'
@@ -88,7 +90,7 @@ const suitesByOption = {
   commit: ['propagation', 'release'],
   keys: ['cost'],
   checkout: ['change-path', 'start'],
-  profile: ['propagation', 'messaging', 'cost', 'scaling', 'handover', 'quorum', 'heap', 'streams'],
+  profile: ['propagation', 'messaging', 'cost', 'scaling', 'handover', 'map', 'quorum', 'heap', 'streams'],
 }
 
 const goSides = {}
@@ -121,6 +123,7 @@ async function runSuite(options) {
   if (options['deletion-log']) return deletionLogCost()
   if (options.leave) return leaveCost(options)
   if (options.handover) return handover(options)
+  if (options.map) return map(options)
   if (options.quorum) return quorum(options)
   if (options.heap) return heap(options)
   if (options.start) return start(options)
@@ -189,6 +192,7 @@ function optionsOf(args) {
       'deletion-log': { type: 'boolean', default: false },
       leave: { type: 'boolean', default: false },
       handover: { type: 'boolean', default: false },
+      map: { type: 'boolean', default: false },
       quorum: { type: 'boolean', default: false },
       heap: { type: 'boolean', default: false },
       'change-path': { type: 'boolean', default: false },

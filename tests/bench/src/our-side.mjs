@@ -17,6 +17,7 @@ const entries = {
   handoverMember: 'handover/member.ts',
   handoverSqlite: 'handover/sqlite-member.ts',
   handoverSocket: 'handover/socket.ts',
+  mapMember: 'map/member.ts',
 }
 
 /** Bundles the benchmarks, and returns the items and the function that times them. */

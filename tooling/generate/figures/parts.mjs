@@ -41,6 +41,7 @@ export const parts = [
   realTime('gossip-settings', 'bench --gossip --write'),
   realTime('sharding-speed', 'bench --sharding --write'),
   realTime('handover', 'bench --handover --write'),
+  realTime('map', 'bench --map --write'),
   realTime('quorum', 'bench --quorum --write'),
   realTime('heap', 'bench --heap --write', { clock: 'simulated' }),
   realTime('streams', 'bench --streams --write'),
