@@ -24,6 +24,7 @@ const mainCalls = {
   etcd: 'createEtcdClient',
   kv: 'new KvStore',
   lease: 'createLeases',
+  map: 'replicatedMap',
   membership: 'new Memberlist',
   messaging: 'new Messaging',
   node: 'createNode',

@@ -31,9 +31,6 @@ const PARTS = {
   rings: 'new MemberRings({ memberlist, store })',
 }
 
-/** The names of the maps of which each node holds a part. */
-const held = new WeakMap<object, Set<string>>()
-
 /**
  * Joins the map with this name, and resolves when this member has its share of the keys. `node.leave()` hands them to
  * the other members, unless they are in a file. Rejects with {@link MapError} CONFIG_INVALID or STORAGE_FAILED, and like
@@ -71,17 +68,17 @@ async function start(node: Node, name: string, options: MapOptions): Promise<Rep
   node.addClient?.({ leave: (limit) => limit.allows(turns.flush()), close: () => {} })
   if (!holdsData) return new MemberMap({ ...parts, replica: undefined })
 
-  const names = held.getOrInsertComputed(node, () => new Set())
-  if (names.has(name)) throw invalidConfig(`this node already has a map named ${name}. Share that one`)
+  const { maps } = node.activity!
+  if (maps.has(name)) throw invalidConfig(`this node already has a map named ${name}. Share that one`)
   const table = openTable(node, name, options, system)
   const replica = new Replica(table, maxBytesOf(options), system)
   const sweeper = new Sweeper(ring, protocol, table, register, system)
   const map = new MemberMap({ ...parts, replica })
-  const stops: (() => unknown)[] = [() => names.delete(name), () => sweeper.stop(), () => table.close()]
+  const stops: (() => unknown)[] = [() => maps.delete(name), () => sweeper.stop(), () => table.close()]
   const close = (): void => {
     for (const stop of stops.splice(0)) stop()
   }
-  names.add(name)
+  maps.set(name, map)
   try {
     stops.unshift(...serve(node, protocol, replica, sweeper))
     await ring.join({ keepOnLeave: storage !== undefined, handover: replica.handover, mayFound, signal })

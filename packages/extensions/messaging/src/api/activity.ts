@@ -23,6 +23,7 @@ export function serveActivity(messaging: MessagingCore, topics: Topics, presence
   )
   return {
     shardedStates,
+    maps: new Map(),
     async readHost(member, state) {
       const body = { format: HOST_ACTIVITY_FORMAT, bytes: new TextEncoder().encode(state) }
       try {

@@ -19,6 +19,7 @@ import {
   type Snapshot,
 } from './definition.ts'
 import { type MeasuredRings, measuredRings, OTHER } from './labels.ts'
+import { mapMetrics } from './maps.ts'
 import { moveMetrics } from './moves.ts'
 import { definitionsOf, type MetricsProgram } from './programs.ts'
 import { registryMetric } from './registry-metric.ts'
@@ -409,4 +410,5 @@ const definitions: readonly Definition[] = [
   ...requestMetrics,
   ...ringMetrics,
   ...moveMetrics,
+  ...mapMetrics,
 ]

@@ -42,10 +42,15 @@ export interface PresenceActivity extends Largest<{ readonly name: string; reado
   readonly localEntries: number
 }
 
+/** One member's part of a replicated map. */
+export type MapActivity = Readonly<Record<'entries' | 'markers' | 'bytes' | 'maxBytes', number>>
+
 /** The internal `activity` property of a node. */
 export interface NodeActivity {
   /** The sharded states that this member hosts or calls, by name. Each adds and removes itself. */
   readonly shardedStates: Map<string, ShardedStateActivity>
+  /** The replicated maps of which this member holds a part, by name. Each adds and removes itself. */
+  readonly maps: Map<string, { metrics(): MapActivity }>
   /** Requests another member's part of a sharded state. Resolves with `undefined` if it does not report one. */
   readHost(member: string, state: string): Promise<HostActivity | undefined>
   topics(maxRows: number): Largest<TopicActivity>
