@@ -262,13 +262,16 @@ class Mover {
     if (link.layout !== layout) return
     // That move has its own limit.
     if (await checkMove(link, layout)) this.#progressed()
-    // A driver that has ended can take the majority for the abort with it.
-    else if (this.move.acceptsLoss || (link.layout === layout && !link.host.isLive(layout.move!.driver)))
-      // mutant: ended-driver
+    else if (this.move.acceptsLoss || this.#hasLostDriver(layout))
       await this.#decide(layout, { kind: 'abort', stamp: link.randomId() })
     if (link.layout !== layout) return
     await link.pause(POLL_MS, this.#request.signal)
     if (link.layout === layout) await link.refresh()
+  }
+
+  /** A driver that has ended can take the majority for the abort of its move with it. */
+  #hasLostDriver(layout: Layout): boolean {
+    return this.#link.layout === layout && !this.#link.host.isLive(layout.move!.driver) // mutant: ended-driver
   }
 
   async #carryOut(layout: Layout): Promise<void> {

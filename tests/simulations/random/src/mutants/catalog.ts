@@ -6,6 +6,7 @@ import { durabilityMutants } from '../durability/mutants.ts'
 import { leaseMutants } from '../leases/mutants.ts'
 import { messagingMutants } from '../messaging/mutants.ts'
 import { nodeMutants } from '../nodes/mutants.ts'
+import { orchestratedMutants } from '../orchestrated/mutants.ts'
 import { outageMutants } from '../outages/mutants.ts'
 import { replicaMutants, ringMutants } from '../replicas/mutants.ts'
 import { routineMutants } from '../routine/mutants.ts'
@@ -28,6 +29,7 @@ export const mutantsBySimulation = {
   durability: durabilityMutants,
   clocks: clockMutants,
   routine: routineMutants,
+  orchestrated: orchestratedMutants,
   replicas: replicaMutants,
 }
 

@@ -13,6 +13,9 @@ import { drawMessagingCase } from '../messaging/case.ts'
 import { guardedMessagingTrial } from '../messaging/run.ts'
 import { drawNodesCase } from '../nodes/case.ts'
 import { nodesTrial } from '../nodes/trial.ts'
+import { drawCase as drawOrchestratedCase } from '../orchestrated/case.ts'
+import { type ScenarioName, scenarioCase } from '../orchestrated/scenarios.ts'
+import { orchestratedTrial } from '../orchestrated/trial.ts'
 import { drawOutageCase, scenarioNames } from '../outages/scenarios.ts'
 import { outageTrial } from '../outages/trial.ts'
 import { DEFAULT_STEPS } from '../replicas/case.ts'
@@ -37,6 +40,8 @@ serveTrials({
   nodes: (seed) => nodesTrial(drawNodesCase(seed, 3)),
   delivery: (seed) => deliveryTrial(drawDeliveryCase(seed, 4)),
   outages: (seed, name = '') => outageTrial(drawOutageCase(seed, oneOf('scenario', name, scenarioNames))),
+  orchestrated: (seed, name) =>
+    orchestratedTrial(name ? scenarioCase(name as ScenarioName, seed) : drawOrchestratedCase(seed), {}),
   sharding: (seed) => shardingTrial(seed),
   durability: (seed, level = '') => durabilityTrial(oneOf('level', level, LEVELS), seed),
   clocks: (seed, name) =>

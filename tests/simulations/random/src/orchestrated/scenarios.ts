@@ -32,6 +32,7 @@ export const scenarios = {
   'late-volumes': { ...onDisk, steps: [{ name: 'full stop', to: 5, lateMs: 20_000 }] },
   'slow-leaves': { size: 12, keyCount: 96, probeMs: 10_000, scanMs: maxScanMs(3), steps: [{ name: 'deploy' }] },
   'missed-writes': { ...onDisk, steps: [{ name: 'restart' }] },
+  'failing-handler': { steps: [{ name: 'failing handler' }] },
   'added-hooks': { ...onDisk, size: 5, hasHooks: false, steps: [{ name: 'add hooks' }] },
   'one-of-two': { size: 2, steps: [{ name: 'crash and replace' }] },
   'return-without-last': {
