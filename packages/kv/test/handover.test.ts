@@ -159,3 +159,48 @@ describe.each([
     expect(events).not.toContain('leave')
   })
 })
+
+describe('leave() beside a peer that acknowledges at once, but merges late', () => {
+  async function pair() {
+    const cluster = new ComposedMembers()
+    const stayer = await cluster.start('stayer')
+    const leaver = await cluster.start('leaver', stayer)
+    await cluster.wait(1000)
+    return { cluster, stayer, leaver }
+  }
+
+  it.each([12_000, 20_000])('waits %i ms for the merge of a burst', async (delayMs) => {
+    const { cluster, stayer, leaver } = await pair()
+    stayer.delayMerges(delayMs)
+    await cluster.write(leaver, 200, 5000)
+    await cluster.leave([leaver])
+    expect([stayer.store.keys().length, leaver.warnings]).toEqual([200, []])
+  })
+
+  it('does not warn of its store if its writes were acknowledged before the leave', async () => {
+    const { cluster, stayer, leaver } = await pair()
+    stayer.delayMerges(15_000)
+    await cluster.write(leaver)
+    await cluster.wait(1000)
+    await cluster.leave([leaver])
+    expect(leaver.warnings).toEqual([])
+  })
+
+  it('warns of its store within 30 s if the merge does not end', async () => {
+    const { cluster, stayer, leaver } = await pair()
+    stayer.delayMerges(600_000)
+    await cluster.write(leaver)
+    await cluster.wait(1000)
+    expect(await cluster.leave([leaver])).toBeLessThan(30_000)
+    expect(leaver.warnings).toEqual(['HEARSAY_STORE_NOT_TRANSFERRED'])
+  })
+
+  it('gives up sooner if the link is silent', async () => {
+    const { cluster, leaver } = await pair()
+    leaver.sidecar.stop('dropped', true)
+    await cluster.write(leaver)
+    const startedAtMs = cluster.world.now
+    await expect(cluster.leave([leaver])).rejects.toMatchObject(LOSS)
+    expect(cluster.world.now - startedAtMs).toBeLessThan(12_000)
+  })
+})

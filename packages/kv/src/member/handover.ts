@@ -11,6 +11,11 @@ import type { DirectReplicator } from '../sync/direct-replicator.ts'
 
 /** Time without progress after which the handover is abandoned. */
 const STALL_MS = 10_000
+/**
+ * Replaces {@link STALL_MS} for a member that has acknowledged what it was sent. It responds only after it has merged
+ * its backlog, which shows no progress here. An orchestrator usually kills the process after 30 s.
+ */
+const MERGE_STALL_MS = 25_000
 /** Time without progress after which data no longer counts as in flight, nor keeps a push/pull from starting. */
 const QUIET_MS = 2000
 /** Replaces {@link QUIET_MS} once a member has answered a push/pull, because it gossips the rest itself. */
@@ -206,7 +211,12 @@ export class Handover {
 
     const isDue = !isHeld && connected.length + pushed.length > 0
     this.#dueSinceMs = isDue ? (this.#dueSinceMs ?? now) : undefined
-    if (this.#dueSinceMs !== undefined) return quietFor(this.#dueSinceMs) < STALL_MS
+    if (this.#dueSinceMs !== undefined) {
+      const quietMs = quietFor(this.#dueSinceMs)
+      const isMerging = (name: string): boolean =>
+        this.#startsInFlight([name]).length > 0 && this.#peers.isAcknowledging(name, STALL_MS)
+      return quietMs < STALL_MS || (quietMs < MERGE_STALL_MS && connected.some(isMerging))
+    }
     // The only member that could take over the store may have connected without having sent its request yet.
     const isInFlight = pushed.length > 0 || (isHeld ? !wait.isFlushed && staying.length > 0 : this.#members.mayBeJoined)
     return isInFlight && quietFor(this.#startedAtMs) < (isPushed ? QUIET_AFTER_PUSH_PULL_MS : QUIET_MS)

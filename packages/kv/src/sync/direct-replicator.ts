@@ -77,6 +77,8 @@ export class DirectReplicator {
   readonly #repairs: Repairs
   /** Members for which changes were dropped, until a comparison finds no difference. */
   readonly #behind = new Set<string>()
+  /** The messages that await their acknowledgement, oldest first. */
+  readonly #unacknowledged = new Set<{ readonly member: string; readonly sentAtMs: number }>()
   /** The count of the write log when the latest comparison started. */
   #comparedWrites = 0
   #isWorking = false
@@ -170,12 +172,25 @@ export class DirectReplicator {
 
   /** Sends a message outside the send window, and resolves when it is acknowledged. */
   async send(member: string, payload: Uint8Array): Promise<void> {
-    const { counters, peers } = this.#options
+    const { counters, peers, system } = this.#options
     if (this.#isClosed) throw new Error('the store was closed')
     counters.peerMessagesSent++
     counters.peerMessagesSentBytes += payload.length
-    await peers.send(member, payload)
+    const message = { member, sentAtMs: system.now() }
+    this.#unacknowledged.add(message)
+    try {
+      await peers.send(member, payload)
+    } finally {
+      this.#unacknowledged.delete(message)
+    }
     this.progressed(payload.length)
+  }
+
+  /** Whether a member is connected, and has acknowledged every message that is at least `ageMs` old. */
+  isAcknowledging(member: string, ageMs: number): boolean {
+    const untilMs = this.#options.system.now() - ageMs
+    const isLate = this.#unacknowledged.values().some((each) => each.member === member && each.sentAtMs <= untilMs)
+    return !isLate && this.connectionId(member) !== undefined
   }
 
   /** Like {@link send}, but after the local changes so far, so that a comparison does not find them missing. */
