@@ -169,6 +169,8 @@ it('counts every write as lost when all replicas are killed, and still shows the
   await expect.poll(() => count('readBack')).toBeGreaterThan(40)
   await textOf('#lost-label').toBe('lost')
   expect(await count('lost')).toBe(acknowledged)
+  // One instance serves calls while the other still joins, and changes that overlap are shown as one.
+  await textOf('#store-change').toMatch(/: no key moved, and 20 keys have fewer copies\.$/)
   await press('Restart cleo')
   await textOf('#store-change').toBe('cleo was restarted: 20 of 20 keys moved.')
   expect(keysWith(await keys(), /^→ cleo, \d+ lost$/)).toHaveLength(20)
