@@ -129,8 +129,9 @@ async function runPrograms({ work, programs, releases }) {
   const installInto = strictInstaller(join(work, 'store'), folder)
   await checkComposing(join(work, 'composing'), installInto)
   await checkUse(folder, packages)
+  // Alone, because its last burst keeps three processes busy.
+  await checkComposedCluster(join(work, 'composing'))
   const clusters = async () => {
-    await checkComposedCluster(join(work, 'composing'))
     await check('docs/getting-started.md', () => followGettingStarted(folder, writeFileSync))
     for (const [release, earlier] of Object.entries(releases)) {
       await checkTogether([earlier, folder], release)
