@@ -32,12 +32,14 @@ export class ComposedMembers extends Simulation {
     const transport = sidecar.wrap(process.options)
     const memberlist = new Memberlist({ name, transport, system, logger, ...options.memberlist })
     const messaging = this.#hasMessaging ? new Messaging(memberlist, { system }) : undefined
-    /** Until then, the store merges nothing, as behind a long backlog. The rest of the member runs as usual. */
-    const backlog = { untilMs: Number.NEGATIVE_INFINITY }
+    let busyUntilMs = Number.NEGATIVE_INFINITY
     const afterIo = (run: () => void): void =>
-      system.now() < backlog.untilMs ? void system.arm(backlog.untilMs - system.now(), run) : system.afterIo(run)
+      system.now() < busyUntilMs ? void system.arm(busyUntilMs - system.now(), run) : system.afterIo(run)
     const store = new KvStore({ system: { ...system, afterIo }, logger, ...options.store })
-    const delayMerges = (ms: number): void => void (backlog.untilMs = system.now() + ms)
+    /** Keeps the store from merging, as a long backlog does. The rest of the member runs as usual. */
+    const delayMerges = (ms: number): void => {
+      busyUntilMs = system.now() + ms
+    }
     return { process, sidecar, delayMerges, warnings, memberlist, messaging, store }
   }
 
