@@ -6,9 +6,10 @@
  *
  * - `exclusive` suites need the whole machine. The first is the README's test command, which also installs.
  * - `cpu` suites compile, install or simulate, and saturate a core each.
- * - `realtime` suites run real programs, which mostly wait for timers and for each other.
+ * - `realtime` suites run real programs. They wait much of the time, but each has several processes, which need about a
+ *   core between them whenever they start or handle a burst.
  */
-const LANES = { exclusive: 1, cpu: 2, realtime: 3 }
+const LANES = { exclusive: 1, cpu: 2, realtime: 2 }
 
 /**
  * Runs every suite once. The suites of a lane start in the given order.

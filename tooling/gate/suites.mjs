@@ -80,7 +80,7 @@ const gate = [
     withOnlyNode({ name: 'quoted figures', run: 'npm run -s generate:quotes -- --check' }),
   ]),
   ...inLane('realtime', [
-    // With four workers beside two other suites, a member can miss a Go peer's probe.
+    // With four workers beside other suites, a member can miss a Go peer's probe.
     { ...otherInterop, run: `${otherInterop.run} --maxWorkers=2` },
     otherNetworkFaults,
     otherProcesses,
