@@ -11,7 +11,7 @@ jobs:
       # The suites create namespaces, wait for orphaned processes to be reaped, and listen on ::1.
       options: --privileged --init --shm-size 1g --sysctl net.ipv6.conf.all.disable_ipv6=0
     env: { DEBIAN_FRONTEND: noninteractive, LANG: C.UTF-8 }
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       # Without git, the checkout would have no history. The suites install their own servers.
       - name: Install system packages

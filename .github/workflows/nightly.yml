@@ -15,7 +15,7 @@ jobs:
       # The suites create namespaces, wait for orphaned processes to be reaped, and listen on ::1.
       options: --privileged --init --shm-size 1g --sysctl net.ipv6.conf.all.disable_ipv6=0
     env: { DEBIAN_FRONTEND: noninteractive, LANG: C.UTF-8 }
-    timeout-minutes: 150
+    timeout-minutes: 240
     steps:
       # Without git, the checkout would have no history. The suites install their own servers.
       - name: Install system packages
