@@ -8,6 +8,7 @@ import { LOG_PAIR } from '../replica/stale-data.ts'
 import type { KvStore } from '../store/kv-store.ts'
 import { type Shown, shownIn, syncByPushPull } from '../sync/by-push-pull.ts'
 import type { DirectReplicator } from '../sync/direct-replicator.ts'
+import { NoStoreError } from '../sync/sync.ts'
 
 /** Time without progress after which the handover is abandoned. */
 const STALL_MS = 10_000
@@ -47,6 +48,7 @@ interface Attempt {
   failures: number
   /** Whether it failed because messaging could not reach the member. */
   isUnreachable?: boolean
+  hasNoStore?: boolean
   isAnswered: boolean
   /** The keys that the member rejected when it last answered. */
   refused: ReadonlySet<string>
@@ -180,6 +182,11 @@ export class Handover {
     return (this.#attempts.get(member)?.failures ?? 0) > 0
   }
 
+  /** Whether the latest sync with a member has failed for a reason that can pass. */
+  mayRecover(member: string): boolean {
+    return this.hasFailed(member) && !this.#attempts.get(member)!.hasNoStore
+  }
+
   isConnectable(member: string): boolean {
     return this.#routeTo(member) === 'connection'
   }
@@ -290,6 +297,7 @@ export class Handover {
       const { code } = Object(error)
       attempt.failures++
       attempt.isUnreachable = code !== undefined
+      attempt.hasNoStore = error instanceof NoStoreError
       if (code === 'NOT_SUPPORTED') this.#unsupported.add(member)
     }
     void (route === 'connection' ? link.sync!.sync(member, 'store') : this.#pushPull(member))

@@ -87,7 +87,7 @@ export class StoreLeave {
         ? !handover.hasAnswered(member) &&
           !handover.hasFailed(member) &&
           this.#store.link.peers!.connectionId(member) !== undefined
-        : handover.hasFailed(member)
+        : handover.mayRecover(member)
     while (limit.atMost(POLL_MS) > 0 && !this.#store.closing.aborted) {
       const chances = this.#expected.listed().filter(mayConfirm)
       if (chances.length === 0 || this.#safety.unconfirmed(handover).keys.length === 0) return

@@ -67,6 +67,9 @@ interface Confirmation {
   readonly series: { connectionId?: number | undefined }
 }
 
+/** The member has been reached, and takes no part in the store. */
+export class NoStoreError extends Error {}
+
 export class Sync {
   // Invariants: `#confirmations` has at most MAX_CONFIRMED_KEYS keys, each with a timer that removes it.
   // `#waitingCount` is at most MAX_WAITING_COMPARISONS.
@@ -135,7 +138,7 @@ export class Sync {
     const notice = droppable(this.#peers.sendAfterChanges(member, LEAVE_NOTICE))
     // It also opens the channel, and keeps a check from overtaking the latest changes.
     if (!this.#peers.dissemination.isIdle || this.#peers.connectionId(member) === undefined) await notice
-    if (!this.#store.channelOf(member)) throw await notice.then(() => new Error(`${member} has no store`))
+    if (!this.#store.channelOf(member)) throw await notice.then(() => new NoStoreError(`${member} has no store`))
     const transfer = this.#transfer(member, 'leave')
     const deleted = log.removals.values().filter((key) => machine.entry(key) === undefined)
     const deletions = machine.staleData.log
