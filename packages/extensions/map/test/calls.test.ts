@@ -156,3 +156,18 @@ it('shows entries, markers and bytes as Prometheus metrics', async () => {
     'hearsay_map_max_bytes{name="map"} 5000',
   ])
 })
+
+it('causes no unhandled rejection for calls that are aborted or closed, and rejects later ones', async () => {
+  const { cluster, members, map, run } = await mapsOf(3)
+  const stop = new AbortController()
+  const callsWith = (options: { signal?: AbortSignal }) =>
+    ['a', 'a', 'b'].flatMap((key) => [map.set(key, 1, options), map.get(key, options), map.clear(options)])
+  const aborted = callsWith({ signal: stop.signal })
+  stop.abort('stop')
+  const closed = callsWith({})
+  await run(members[0]!.node.close())
+  await cluster.wait(1000)
+  await new Promise((resolve) => setImmediate(resolve))
+  for (const call of aborted) await expect(call).rejects.toBe('stop')
+  for (const call of [...closed, map.get('a')]) await expect(call).rejects.toMatchObject({ code: 'CLOSED' })
+})

@@ -1,6 +1,6 @@
 /** The calls of a replicated map. */
 import type { ReplicaRpc, Ring } from '@hearsay/ring'
-import type { StandardSchema } from '@hearsay/runtime/internal'
+import { cancellable, type StandardSchema } from '@hearsay/runtime/internal'
 import { listKeys } from '../calls/listing.ts'
 import type { Register } from '../calls/register.ts'
 import type { Turns } from '../calls/turns.ts'
@@ -81,36 +81,44 @@ export class MemberMap implements ReplicatedMap {
     return this.#parts.ring
   }
 
-  async get(key: string, options?: MapCallOptions): Promise<unknown> {
-    assertValidKey(key)
-    const [{ turns, register, schema }, signal] = [this.#parts, signalOf(options)]
-    const bytes = await turns.read(key, signal, () => register.get(key, signal))
-    return bytes && decodeValue(bytes, schema, 'the stored value')
-  }
-
-  async set(key: string, value: unknown, options?: MapSetOptions): Promise<void> {
-    assertValidKey(key)
-    assertValidSet(options)
-    const { turns, register, schema } = this.#parts
-    const { ttlMs = Number.POSITIVE_INFINITY, signal } = options ?? {}
-    const bytes = encodeValue(value)
-    await turns.write(key, signal, async () => {
-      if (schema) await decodeValue(bytes, schema, 'the value')
-      await register.set(key, bytes, ttlMs, signal)
+  get(key: string, options?: MapCallOptions): Promise<unknown> {
+    return cancellable(options?.signal, async () => {
+      assertValidKey(key)
+      const [{ turns, register, schema }, signal] = [this.#parts, signalOf(options)]
+      const bytes = await turns.read(key, signal, () => register.get(key, signal))
+      return bytes && decodeValue(bytes, schema, 'the stored value')
     })
   }
 
-  async delete(key: string, options?: MapCallOptions): Promise<void> {
-    assertValidKey(key)
-    const [{ turns, register }, signal] = [this.#parts, signalOf(options)]
-    await turns.write(key, signal, () => register.delete(key, signal))
+  set(key: string, value: unknown, options?: MapSetOptions): Promise<void> {
+    return cancellable(options?.signal, async () => {
+      assertValidKey(key)
+      assertValidSet(options)
+      const { turns, register, schema } = this.#parts
+      const { ttlMs = Number.POSITIVE_INFINITY, signal } = options ?? {}
+      const bytes = encodeValue(value)
+      await turns.write(key, signal, async () => {
+        if (schema) await decodeValue(bytes, schema, 'the value')
+        await register.set(key, bytes, ttlMs, signal)
+      })
+    })
   }
 
-  async expire(key: string, ttlMs: number, options?: MapCallOptions): Promise<boolean> {
-    assertValidKey(key)
-    assertValidTtl(ttlMs)
-    const [{ turns, register }, signal] = [this.#parts, signalOf(options)]
-    return turns.write(key, signal, () => register.expire(key, ttlMs, signal))
+  delete(key: string, options?: MapCallOptions): Promise<void> {
+    return cancellable(options?.signal, async () => {
+      assertValidKey(key)
+      const [{ turns, register }, signal] = [this.#parts, signalOf(options)]
+      await turns.write(key, signal, () => register.delete(key, signal))
+    })
+  }
+
+  expire(key: string, ttlMs: number, options?: MapCallOptions): Promise<boolean> {
+    return cancellable(options?.signal, async () => {
+      assertValidKey(key)
+      assertValidTtl(ttlMs)
+      const [{ turns, register }, signal] = [this.#parts, signalOf(options)]
+      return turns.write(key, signal, () => register.expire(key, ttlMs, signal))
+    })
   }
 
   async *entries(options?: MapCallOptions): AsyncGenerator<[string, unknown], void, undefined> {
@@ -120,8 +128,10 @@ export class MemberMap implements ReplicatedMap {
     }
   }
 
-  async clear(options?: MapCallOptions): Promise<void> {
-    for await (const keys of this.#keys(options)) await Promise.all(keys.map((key) => this.delete(key, options)))
+  clear(options?: MapCallOptions): Promise<void> {
+    return cancellable(options?.signal, async () => {
+      for await (const keys of this.#keys(options)) await Promise.all(keys.map((key) => this.delete(key, options)))
+    })
   }
 
   metrics(): MapMetrics {
@@ -131,7 +141,7 @@ export class MemberMap implements ReplicatedMap {
 
   async *#keys(options: MapCallOptions | undefined): AsyncGenerator<readonly string[]> {
     const signal = signalOf(options)
-    await this.#parts.turns.flush()
+    await this.#parts.turns.flush(signal)
     for await (const page of listKeys(this.#parts.list, signal))
       for (let at = 0; at < page.length; at += KEYS_AT_ONCE) yield page.slice(at, at + KEYS_AT_ONCE)
   }

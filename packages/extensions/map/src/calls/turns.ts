@@ -7,7 +7,8 @@ import type { MapSystem } from '../system.ts'
 /** Maximum number of running calls. With more, the second request of each would wait behind the first of all others. */
 const MAX_RUNNING_CALLS = 512
 
-const ignore = (): void => {}
+const abortable = <Result>(promise: Promise<Result>, signal: AbortSignal | undefined): Promise<Result> =>
+  signal ? unlessAborted(promise, signal) : promise
 
 export class Turns {
   readonly #system: MapSystem
@@ -23,7 +24,7 @@ export class Turns {
 
   read<Result>(key: string, signal: AbortSignal | undefined, call: () => Promise<Result>): Promise<Result> {
     const result = this.#run(this.#writes.get(key), signal, call)
-    return signal ? unlessAborted(result, signal) : result
+    return abortable(result, signal)
   }
 
   write<Result>(key: string, signal: AbortSignal | undefined, call: () => Promise<Result>): Promise<Result> {
@@ -31,12 +32,12 @@ export class Turns {
     const forget = (): void => void (this.#writes.get(key) === settled && this.#writes.delete(key))
     const settled: Promise<void> = result.then(forget, forget)
     this.#writes.set(key, settled)
-    return signal ? unlessAborted(result, signal) : result
+    return abortable(result, signal)
   }
 
   /** Resolves when the writes so far have settled. */
-  flush(): Promise<void> {
-    return Promise.all(this.#writes.values()).then(ignore)
+  flush(signal?: AbortSignal): Promise<unknown> {
+    return abortable(Promise.all(this.#writes.values()), signal)
   }
 
   async #run<Result>(
