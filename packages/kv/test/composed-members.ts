@@ -32,8 +32,15 @@ export class ComposedMembers extends Simulation {
     const transport = sidecar.wrap(process.options)
     const memberlist = new Memberlist({ name, transport, system, logger, ...options.memberlist })
     const messaging = this.#hasMessaging ? new Messaging(memberlist, { system }) : undefined
-    const store = new KvStore({ system, logger, ...options.store })
-    return { process, sidecar, warnings, memberlist, messaging, store }
+    let busyUntilMs = Number.NEGATIVE_INFINITY
+    const afterIo = (run: () => void): void =>
+      system.now() < busyUntilMs ? void system.arm(busyUntilMs - system.now(), run) : system.afterIo(run)
+    const store = new KvStore({ system: { ...system, afterIo }, logger, ...options.store })
+    /** Keeps the store from merging, as a long backlog does. The rest of the member runs as usual. */
+    const delayMerges = (ms: number): void => {
+      busyUntilMs = system.now() + ms
+    }
+    return { process, sidecar, delayMerges, warnings, memberlist, messaging, store }
   }
 
   /** Resolves when the member is ready. The caller must advance time meanwhile. */
