@@ -19,14 +19,14 @@ const map = await replicatedMap<string>(node, 'sessions', DATA_DIR ? { storage: 
 
 /** 32 characters, like an id of express-session. */
 const keyAt = (index: number | string): string => hash('md5', String(index))
-const valueOf = (key: string): string => key.padEnd(VALUE_BYTES, key)
-const store = (key: string, ttlMs = DAY_MS): Promise<void> => map.set(key, valueOf(key), { ttlMs })
+const sessionOf = (key: string): string => key.padEnd(VALUE_BYTES, key)
+const store = (key: string, ttlMs = DAY_MS): Promise<void> => map.set(key, sessionOf(key), { ttlMs })
 const randomKey = (count: number): string => keyAt(Math.floor(Math.random() * count))
 
 const calls = {
   set: store,
   async get(key: string) {
-    if ((await map.get(key)) !== valueOf(key)) throw new Error(`${key} has lost its value`)
+    if ((await map.get(key)) !== sessionOf(key)) throw new Error(`${key} has lost its value`)
   },
   async expire(key: string) {
     if (!(await map.expire(key, DAY_MS))) throw new Error(`${key} has lost its value`)
@@ -74,9 +74,13 @@ answerLines({
   address: () => node.address,
   /** Stores every `step`-th key. */
   async fill([first, step, count]) {
-    let next = Number(first) - Number(step)
+    let next = Number(first)
     await inParallel(FILL_IN_FLIGHT, async () => {
-      while ((next += Number(step)) < Number(count)) await store(keyAt(next))
+      while (next < Number(count)) {
+        const key = keyAt(next)
+        next += Number(step)
+        await store(key)
+      }
     })
     return 'done'
   },
