@@ -37,11 +37,11 @@ const inParallel = (count: number, work: () => Promise<void>): Promise<unknown> 
   Promise.all(Array.from({ length: count }, work))
 
 /** The calls in the background. One that fails ends the process, and with it the benchmark. */
-let background: { isStopped: boolean; result: Promise<number> } | undefined
+let background: { stopped: AbortController; result: Promise<number> } | undefined
 
 function startBackground(run: (isStopped: () => boolean) => Promise<number>): string {
-  const started = { isStopped: false, result: Promise.resolve().then(() => run(() => started.isStopped)) }
-  background = started
+  const stopped = new AbortController()
+  background = { stopped, result: run(() => stopped.signal.aborted) }
   return 'done'
 }
 
@@ -98,7 +98,7 @@ answerLines({
   startChurn: ([perSecond, ttlMs]) =>
     startBackground((isStopped) => churn(Number(perSecond), Number(ttlMs), isStopped)),
   async stop() {
-    background!.isStopped = true
+    background!.stopped.abort()
     return String(await background!.result)
   },
   memory: () =>
