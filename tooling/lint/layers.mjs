@@ -56,7 +56,7 @@ const layers = {
     persistence: 'any',
   },
   'apps/daemon': { node: 'any', admin: 'any', cli: 'any', config: 'any', 'ring-stores': 'any' },
-  'apps/demo': { node: 'any', admin: 'any', config: 'any', transport: 'any' },
+  'apps/demo': { node: 'any', map: 'any', admin: 'any', config: 'any', transport: 'any' },
 }
 
 /**

@@ -14,7 +14,7 @@ import {
   type Request,
   type Route,
 } from './messages.ts'
-import { joinStore, leaveStore, storeClient } from './store/replica.ts'
+import { joinStore, openStore, storeClient } from './store/member-store.ts'
 
 const RING = 'demo/ring'
 /** Prefix of the visitor's keys. */
@@ -69,8 +69,8 @@ async function run({
   send({ type: 'up', at: now(), report: reportOf(node) })
   process.on('message', ({ id, command }: Request) => {
     if (command.do === 'call-store')
-      return void storeClient(node)
-        [command.method](command.argument as never)
+      return void openStore(node)
+        .then((map): unknown => storeClient(map)[command.method](command.argument as never))
         .then(
           (value) => send({ type: 'result', id, value }),
           (error) => send({ type: 'result', id, failure: messageOf(error) }),
@@ -134,7 +134,8 @@ async function execute(node: HearsayNode, transport: CuttableTransport, command:
     case 'join-store':
       return joinStore(node, (state) => send({ type: 'replica', ...state }), sendError)
     case 'leave':
-      await leaveStore(node)
+      // If the keys cannot be handed over, the member still has them, and goes on serving.
+      await (await openStore(node)).ring.leave()
       // The node closes even if this rejects, so the member must not be reported as still running.
       await node.leave().catch(sendError)
       // Deferred, so that the response is sent before the IPC channel closes.

@@ -8,14 +8,25 @@ const failing = {
   write: () => Promise.reject(new Error('no quorum')),
   read: () => Promise.reject(new Error('no quorum')),
 }
-const having = (...writes: number[]) => ({ read: async () => writes })
+const having = (write = 0) => ({ read: async () => write })
 
 describe('the ledger', () => {
-  it('counts an acknowledged write as lost if a read lacks it, even when later ones are there', async () => {
+  it('counts an acknowledged write as lost if a read finds an older one, even after the key is written again', async () => {
     const ledger = new Ledger()
     for (let count = 0; count < 3; count++) await ledger.write(acknowledging, 'fig')
-    await ledger.check(having(2, 3), 'fig')
+    await ledger.check(having(2), 'fig')
     expect(ledger.tally()).toEqual({ acknowledged: 3, readBack: 2, lost: 1, unreadable: 0 })
+    await ledger.write(acknowledging, 'fig')
+    await ledger.check(having(4), 'fig')
+    expect(ledger.tally()).toEqual({ acknowledged: 4, readBack: 3, lost: 1, unreadable: 0 })
+  })
+
+  it('counts nothing as lost if a write that failed takes effect late', async () => {
+    const ledger = new Ledger()
+    await ledger.write(failing, 'fig')
+    await ledger.write(acknowledging, 'fig')
+    await ledger.check(having(1), 'fig')
+    expect(ledger.tally()).toMatchObject({ acknowledged: 1, lost: 0 })
   })
 
   it('learns nothing from a read that fails', async () => {
@@ -39,7 +50,7 @@ describe('the ledger', () => {
   it('expects neither a write that failed, nor one that was acknowledged during the read', async () => {
     const ledger = new Ledger()
     await ledger.write(failing, 'fig')
-    await ledger.check({ read: () => ledger.write(acknowledging, 'fig').then(() => []) }, 'fig')
+    await ledger.check({ read: () => ledger.write(acknowledging, 'fig').then(() => 0) }, 'fig')
     expect(ledger.tally()).toEqual({ acknowledged: 1, readBack: 0, lost: 0, unreadable: 0 })
     expect(ledger.failedCount).toBe(1)
   })

@@ -1,12 +1,15 @@
 /** Records the store's acknowledged writes outside of its members, and reads them back. */
 import type { StoreClient } from './protocol.ts'
 
-/** Number of writes after which the demo only reads, which bounds the members' memory. */
+/** Number of writes after which the demo only reads, which bounds the ledger's memory. */
 const MAX_WRITES = 50_000
 
 interface KeyRecord {
-  readonly acknowledged: number[]
-  /** Number of acknowledged writes that the latest conclusive check has found, and that it has not. */
+  /** The acknowledged writes that are not known to be lost, oldest first. */
+  kept: number[]
+  /** The writes that were not acknowledged. They may take effect at any time, and then replace a later one. */
+  readonly failed: Set<number>
+  /** Number of kept writes that the latest conclusive check has covered. */
   foundCount: number
   lostCount: number
   /** Whether the latest read has failed. That alone says nothing about the key's writes. */
@@ -16,27 +19,30 @@ interface KeyRecord {
 /** The figures of one key, or of all. */
 export interface Tally {
   readonly acknowledged: number
-  /** Acknowledged writes that the latest conclusive check of their key has found. */
+  /** Acknowledged writes that a check has found, and whose key has not been lost since. */
   readonly readBack: number
-  /** Acknowledged writes that the latest conclusive check of their key has not found. */
+  /** Acknowledged writes for which a check has found an older value, or none. */
   readonly lost: number
   /** Number of keys whose latest read has failed. */
   readonly unreadable: number
 }
 
 export class Ledger {
-  /** Number of writes that were not acknowledged. They may or may not have been stored. */
-  failedCount = 0
   readonly #records = new Map<string, KeyRecord>()
   #writeCount = 0
 
-  /** Writes the next number to a key. */
+  /** Number of writes that were not acknowledged. They may or may not have been stored. */
+  get failedCount(): number {
+    return this.#records.values().reduce((total, { failed }) => total + failed.size, 0)
+  }
+
+  /** Writes the next number to a key. Check the key first, because the write would hide the loss of earlier ones. */
   async write(client: Pick<StoreClient, 'write'>, key: string): Promise<void> {
     if (this.#writeCount >= MAX_WRITES) return
-    const write = ++this.#writeCount
+    const [record, write] = [this.#recordOf(key), ++this.#writeCount]
     await client.write({ key, write }).then(
-      () => this.#recordOf(key).acknowledged.push(write),
-      () => this.failedCount++,
+      () => record.kept.push(write),
+      () => record.failed.add(write),
     )
   }
 
@@ -46,19 +52,21 @@ export class Ledger {
    */
   async check(client: Pick<StoreClient, 'read'>, key: string, hasCopy = (): boolean => true): Promise<void> {
     const record = this.#recordOf(key)
-    const expected = new Set(record.acknowledged)
+    const expected = [...record.kept]
     const found = await client.read(key).catch(() => undefined)
     record.isUnreadable = found === undefined
     if (found === undefined && hasCopy()) return
-    record.lostCount = expected.difference(new Set(found)).size
-    record.foundCount = expected.size - record.lostCount
+    const lost = new Set(record.failed.has(found ?? 0) ? [] : expected.filter((write) => write > (found ?? 0)))
+    record.kept = record.kept.filter((write) => !lost.has(write))
+    record.lostCount += lost.size
+    record.foundCount = expected.length - lost.size
   }
 
   tally(keys: readonly string[] = [...this.#records.keys()]): Tally {
     const sum = (count: (record: KeyRecord) => number): number =>
       keys.reduce((total, key) => total + count(this.#recordOf(key)), 0)
     return {
-      acknowledged: sum(({ acknowledged }) => acknowledged.length),
+      acknowledged: sum(({ kept, lostCount }) => kept.length + lostCount),
       readBack: sum(({ foundCount }) => foundCount),
       lost: sum(({ lostCount }) => lostCount),
       unreadable: sum(({ isUnreadable }) => Number(isUnreadable)),
@@ -67,7 +75,8 @@ export class Ledger {
 
   #recordOf(key: string): KeyRecord {
     return this.#records.getOrInsertComputed(key, () => ({
-      acknowledged: [],
+      kept: [],
+      failed: new Set<number>(),
       foundCount: 0,
       lostCount: 0,
       isUnreadable: false,

@@ -9,7 +9,7 @@ import { Ledger } from './ledger.ts'
 import { type Cause, type Holder, Movement } from './movement.ts'
 import { type RingState, type StoreClient, storeKeys } from './protocol.ts'
 
-/** Pause between two writes to one key, each of which is followed by a read. */
+/** Pause between two writes to one key, which is read before and after each. */
 const WRITE_INTERVAL_MS = 2500
 /** Interval at which a member is asked for its view of the ring. */
 const INSPECT_INTERVAL_MS = 200
@@ -188,9 +188,11 @@ export class StoreOperator {
   /** The keys are written together at first, and evenly spaced from then on. */
   async #keepWriting(key: string, index: number): Promise<void> {
     let pauseMs = (WRITE_INTERVAL_MS * index) / storeKeys.length
+    const hasCopy = (): boolean => this.holders.some(({ replica }) => replica.keys.includes(key))
     for (; !this.#isClosed; pauseMs = WRITE_INTERVAL_MS) {
+      await this.ledger.check(this.#client, key, hasCopy)
       await this.ledger.write(this.#client, key)
-      await this.ledger.check(this.#client, key, () => this.holders.some(({ replica }) => replica.keys.includes(key)))
+      await this.ledger.check(this.#client, key)
       await sleep(pauseMs)
     }
   }

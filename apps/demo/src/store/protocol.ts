@@ -1,7 +1,4 @@
-/**
- * The contract between the demo and the replicated store in its members. The store keeps a set of write numbers for
- * each key. No write replaces another, so every acknowledged write can be read back.
- */
+/** The contract between the demo and the replicated map in its members. A key's value is the number of its latest write. */
 import type { RingPictureJson } from '@hearsay/admin/internal'
 import type { MoveStatus } from '@hearsay/node'
 
@@ -25,8 +22,8 @@ export interface RingState {
 export interface StoreClient {
   /** Resolves when a quorum of the key's replicas has the write. */
   write(item: Item): Promise<void>
-  /** Resolves with the writes that a quorum of the key's replicas has between them. */
-  read(key: string): Promise<readonly number[]>
+  /** Resolves with the number of the key's latest write, or 0. */
+  read(key: string): Promise<number>
   /** Resolves when the instance's keys have their copies again. */
   forget(request: { readonly id: string; readonly acceptLoss: boolean }): Promise<void>
   inspect(): Promise<RingState>
@@ -34,7 +31,7 @@ export interface StoreClient {
 
 /** The state of one member's replica. */
 export interface ReplicaState {
-  /** Whether the member's `join` has resolved, so that it has its data. */
+  /** Whether the member has joined the map, so that it has its data. */
   readonly isJoined: boolean
   readonly keys: readonly string[]
 }

@@ -24,27 +24,30 @@ export async function replicatedStore(cluster: TourCluster, joined: readonly Hol
   const holders = [...joined, await joinStore(cluster.member('eve'))]
   const [ledger, client] = [new Ledger(), cluster.member('ada').store]
   const writeAll = (): Promise<unknown> => Promise.all(storeKeys.map((key) => ledger.write(client, key)))
+  const checkAll = (): Promise<unknown> => Promise.all(storeKeys.map((key) => ledger.check(client, key)))
+  const replicated = (some: readonly Holder[]): Promise<unknown> =>
+    cluster.until(() => some.flatMap(({ replica }) => replica.keys).length >= 3 * storeKeys.length)
   await writeAll()
   // A write is acknowledged before its third replica has it.
-  await cluster.until(() => holders.flatMap(({ replica }) => replica.keys).length >= 3 * ledger.tally().acknowledged)
+  await replicated(holders)
   show(`${members.length} members acknowledge writes to ${ledger.tally().acknowledged} keys`)
 
   const movement = new Movement(holders)
   const dead = cluster.member('ada').next('member', ({ event, name }) => event === 'fail' && name === 'finn')
   await cluster.remove('finn').end('SIGKILL')
+  await checkAll()
   await writeAll()
   show(`finn is killed, and ${ledger.failedCount} of the next ${storeKeys.length} writes fail`)
   await dead
   await client.forget({ id: 'finn', acceptLoss: false })
-  // A member responds after the notices that it has already sent.
-  await cluster.reports()
   const survivors = holders.filter(({ name }) => name !== 'finn')
+  await replicated(survivors)
   for (const { name } of survivors) {
     const keys = storeKeys.filter((key) => movement.of(key, survivors).to.includes(name))
     if (keys.length > 0) show(`${name} takes over finn's copy of ${keys.join(', ')}`)
   }
 
-  await Promise.all(storeKeys.map((key) => ledger.check(client, key)))
+  await checkAll()
   const { acknowledged, readBack, lost } = ledger.tally()
   show(`${readBack} of ${acknowledged} acknowledged writes are read back, and ${lost} are lost`)
   return acknowledged > 0 && readBack === acknowledged
