@@ -336,6 +336,9 @@ importers:
       '@hearsay/config':
         specifier: workspace:^
         version: link:../../packages/operations/config
+      '@hearsay/map':
+        specifier: workspace:^
+        version: link:../../packages/extensions/map
       '@hearsay/node':
         specifier: link:../node
         version: link:../node
@@ -421,6 +424,9 @@ importers:
       '@hearsay/lease':
         specifier: workspace:^
         version: link:../packages/extensions/lease
+      '@hearsay/map':
+        specifier: workspace:^
+        version: link:../packages/extensions/map
       '@hearsay/membership':
         specifier: workspace:^
         version: link:../packages/membership
@@ -563,6 +569,9 @@ importers:
 
   examples/replicated-store:
     dependencies:
+      '@hearsay/map':
+        specifier: workspace:^
+        version: link:../../packages/extensions/map
       '@hearsay/node':
         specifier: link:../../apps/node
         version: link:../../apps/node
@@ -1320,6 +1329,9 @@ importers:
 
   tests/programs/deployment:
     dependencies:
+      '@hearsay/map':
+        specifier: workspace:^
+        version: link:../../../packages/extensions/map
       '@hearsay/node':
         specifier: link:../../../apps/node
         version: link:../../../apps/node

@@ -4,11 +4,13 @@ import { createServer } from 'node:http'
 import { buffer } from 'node:stream/consumers'
 
 const MAX_VALUE_BYTES = 1024 * 1024
+const STATUS_OF_CODE = { INVALID_ARGUMENT: 400, VALUE_TOO_LARGE: 413, MAP_FULL: 507 }
+const failureOf = ({ code, message }) => [STATUS_OF_CODE[code] ?? 503, `${message}\n`]
 
 /** Calls the handler of each request's method with the key and the body. The result null means "not found". */
 export async function serve(port, handlers) {
   const server = createServer(async (request, response) => {
-    const [status, body] = await dispatch(request, handlers).catch((error) => [503, `${error.message}\n`])
+    const [status, body] = await dispatch(request, handlers).catch(failureOf)
     // A client that keeps its connection busy would otherwise prevent the server from closing.
     if (!server.listening) response.setHeader('connection', 'close')
     response.writeHead(status).end(body)

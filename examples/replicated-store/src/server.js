@@ -1,21 +1,16 @@
+import { replicatedMap } from '@hearsay/map'
 import { createNode } from '@hearsay/node'
-import { getValue, setValue } from './client.js'
-import { get, put, store } from './contracts.js'
 import { serve } from './http.js'
-import { drop, items, merge, read } from './storage.js'
 
 const { NAME, HOST = '127.0.0.1', PORT = 7946, SEEDS, CLUSTER_KEY, HTTP_PORT = 8080 } = process.env
 const cluster = { join: SEEDS?.split(',') ?? [], encryptionKeys: CLUSTER_KEY }
 const node = await createNode({ name: NAME, bindAddress: HOST, bindPort: Number(PORT), ...cluster })
-const ring = node.ring(store)
-node.rpc(put).handle(merge)
-node.rpc(get).handle((key) => items.get(key) ?? null)
-await ring.join({ keepOnLeave: false, handover: { read, write: (batch) => batch.forEach(merge), drop } })
+const map = await replicatedMap(node, 'store') // resolves when this process has its share of the keys
 
 const server = await serve(Number(HTTP_PORT), {
-  GET: (key) => getValue(ring, key),
-  PUT: (key, value) => setValue(ring, key, value),
-  DELETE: (key) => setValue(ring, key, null),
+  GET: async (key) => (await map.get(key)) ?? null,
+  PUT: (key, value) => map.set(key, value),
+  DELETE: (key) => map.delete(key),
 })
 const leave = () =>
   node.leave().catch((error) => {

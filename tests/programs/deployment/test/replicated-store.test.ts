@@ -48,7 +48,8 @@ it('keeps every write from three servers to five and back, through a deploy and 
     const joining = servers.start('f', { CRASH_AFTER_STORING: String(KEY_COUNT / 4) })
     await expect(joining).rejects.toThrow('f exited with SIGKILL')
   })
-  const killSender = () => servers.report('a2', { crashAfterReading: KEY_COUNT / 4 }).then(() => start('g'))
+  // The new server gets half of the keys, a fifth of them from each of the others.
+  const killSender = () => servers.report('a2', { crashAfterReading: KEY_COUNT / 50 }).then(() => start('g'))
   await step('kill a sender', killSender, 'a2')
   expect(servers.ready).not.toContain('a2')
   await step('scale to three', () => stop(...servers.ready.slice(0, 2)))

@@ -1,8 +1,9 @@
 // The server of examples/replicated-store, which also reports on its storage over IPC, and can crash during a move.
-import { items } from 'replicated-store/src/storage.js'
+import { Table } from '@hearsay/map/src/storage/table.ts'
 
-const [set, values] = [items.set.bind(items), items.values.bind(items)]
-const dataBytes = () => [...values()].reduce((sum, { value }) => sum + (value?.length ?? 0), 0)
+const { put, scan } = Table.prototype
+let table
+const dataBytes = () => table?.totals.bytes ?? 0
 
 let peak = { rssBytes: 0, dataBytes: 0 }
 function sample() {
@@ -15,21 +16,22 @@ setInterval(sample, 50).unref()
 /** Number of items that the process stores, or looks at for a move, before it kills itself. */
 const itemsLeft = { stored: Number(process.env.CRASH_AFTER_STORING ?? Infinity), read: Infinity }
 const count = (what) => --itemsLeft[what] < 0 && process.kill(process.pid, 'SIGKILL')
-items.set = (key, item) => {
+Table.prototype.put = function (...args) {
+  table = this
   count('stored')
-  return set(key, item)
+  return put.apply(this, args)
 }
-items.values = function* () {
-  for (const item of values()) {
+Table.prototype.scan = function* (range) {
+  for (const entry of scan.call(this, range)) {
     count('read')
-    yield item
+    yield entry
   }
 }
 
 process.on('message', ({ crashAfterReading = itemsLeft.read }) => {
   itemsLeft.read = crashAfterReading
   const now = sample()
-  process.send({ keyCount: items.size, peak })
+  process.send({ keyCount: table?.totals.entries ?? 0, peak })
   peak = now
 })
 process.channel.unref()

@@ -16,7 +16,7 @@ const JOIN_TIMEOUT_MS = 480_000
 
 interface Memory {
   readonly rssBytes: number
-  /** The size of the stored values. */
+  /** The size of the stored entries. */
   readonly dataBytes: number
 }
 
