@@ -2,9 +2,14 @@ import { Limits, limits, push, query, Samples } from './contracts.js'
 import { HttpError, serve } from './http.js'
 import { leave, memberlist, ring, store } from './member.js'
 
+const MAX_TENANTS_WITH_LIMITS = 1000 // each has a key in the store, which clients must not be able to fill
+
 const server = await serve(Number(process.env.HTTP_PORT ?? 8080), {
   async 'PUT /limits'({ tenant, body }) {
-    await store.key(limits.for(tenant)).set(Limits.parse(body))
+    const key = store.key(limits.for(tenant))
+    if (key.get() === undefined && store.keys('limits/').length >= MAX_TENANTS_WITH_LIMITS)
+      throw new HttpError(409, `at most ${MAX_TENANTS_WITH_LIMITS} tenants can have limits of their own`)
+    await key.set(Limits.parse(body))
   },
 
   async 'POST /samples'({ tenant, body }) {

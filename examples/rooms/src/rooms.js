@@ -1,7 +1,7 @@
 /** The rooms: each lives on one replica, which numbers its posts, saves them and publishes them. */
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { counter, defineKey, defineTopic } from '@hearsay/node'
+import { counter, defineKey, defineTopic, fnv1a32 } from '@hearsay/node'
 import { shardedState } from '@hearsay/sharding'
 
 /**
@@ -20,6 +20,8 @@ const MAX_QUEUED_CALLS = 500
 /** Time after which a read is answered from memory alone. */
 const LATEST_TIMEOUT_MS = 500
 const RATE_WINDOW_MS = 10_000
+/** Number of counters to which authors are hashed, so that made-up names cannot fill the store. */
+const RATE_COUNTERS = 16_384
 
 /** @type {import('@hearsay/node').TopicDefinition<Post[]>} */
 const newPosts = defineTopic('posts')
@@ -94,7 +96,7 @@ export async function openRooms(node, database, rateLimit) {
      * @returns {Promise<{ position: number, heldBy?: string, isRepeat?: true }>}
      */
     async post(name, draft) {
-      const key = node.kv.key(postCounts.for(draft.author))
+      const key = node.kv.key(postCounts.for(String(fnv1a32(draft.author) % RATE_COUNTERS)))
       const { value: count } = await key.update((count) => count.add(1, { windowMs: RATE_WINDOW_MS }))
       if (count.value > rateLimit) {
         const message = `The limit is ${rateLimit} posts in ${RATE_WINDOW_MS / 1000} seconds. Wait a moment.`

@@ -1,7 +1,7 @@
 // The application around the recipes of docs/recipes.md: a node, an Express app and a database client. It prints its
 // addresses once it serves, shuts down gracefully on SIGTERM, and exits when its standard input ends.
 import { once } from 'node:events'
-import { counter, createNode } from '@hearsay/node'
+import { createNode } from '@hearsay/node'
 import express from 'express'
 import { rateLimit } from 'express-rate-limit'
 import { clusterCache } from './cache.ts'
@@ -56,7 +56,7 @@ if (usesTwice) {
 
   const misuses = []
   const logger = { warn: ({ code }) => misuses.push(code), error: ({ code }) => misuses.push(code) }
-  const store = await clusterLimiter(node, 'main/second', windowMs)
+  const store = await clusterLimiter(node, 'second', windowMs)
   const secondLimiter = rateLimit({ windowMs, limit: 1, store, keyGenerator, logger })
   app.get('/second/limited/:user', limiter, secondLimiter, (_, response) => response.json(misuses))
 
@@ -67,12 +67,7 @@ if (usesTwice) {
   )
 }
 
-app.get('/owner/:ring/:key', ({ params }, response) =>
-  response.send(node.ring(`${params.ring}-main`).owner(params.key).instance.id),
-)
-app.get('/hits/:user', ({ params }, response) =>
-  response.json(node.kv.get(`hits-main/${params.user}`, counter)?.value ?? 0),
-)
+app.get('/owner/:key', ({ params }, response) => response.send(node.ring('cache-main').owner(params.key).instance.id))
 app.get('/status', (_, response) => {
   const { failures, subscriptions } = node.metrics().messaging
   const members = (wanted) =>
@@ -89,7 +84,7 @@ app.get('/status', (_, response) => {
   response.json({
     alive: members('alive'),
     suspect: members('suspect'),
-    rings: [working('cache'), working('limits')],
+    rings: [working('cache'), working('sharding/limits')],
     failures: [...failures.values()].reduce((sum, count) => sum + count, 0),
     subscriptions,
     reads,

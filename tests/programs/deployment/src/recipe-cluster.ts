@@ -148,10 +148,10 @@ export class RecipeCluster {
     })
   }
 
-  /** A key that starts with `prefix` and that `owner` owns. */
-  async keyOf(owner: Replica, ring: 'cache' | 'limits', prefix: string): Promise<string> {
+  /** A key of the cache that starts with `prefix` and that `owner` owns. */
+  async keyOf(owner: Replica, prefix: string): Promise<string> {
     for (let index = 0; index < 1000; index++)
-      if ((await call(owner, `/owner/${ring}/${prefix}-${index}`)).text === owner.name) return `${prefix}-${index}`
+      if ((await call(owner, `/owner/${prefix}-${index}`)).text === owner.name) return `${prefix}-${index}`
     throw new Error(`${owner.name} owns no keys`)
   }
 }

@@ -8,3 +8,7 @@ export const page: string = readFileSync(join(import.meta.dirname, '../../../../
 export const recipes: ReadonlyMap<string, string> = new Map(
   Array.from(page.matchAll(/^```ts\n\/\/ (\S+)\n([\s\S]*?)^```$/gm), ([, name = '', code = '']) => [name, code]),
 )
+
+/** Runs code with the given variables in scope. */
+export const evaluate = (code: string, scope: object) =>
+  new Function(...Object.keys(scope), code)(...Object.values(scope))

@@ -34,7 +34,7 @@ afterAll(() => {
 })
 
 async function insert(owner: Replica): Promise<{ key: string; row: Row }> {
-  const key = await cluster.keyOf(owner, 'cache', `row${rows.size}`)
+  const key = await cluster.keyOf(owner, `row${rows.size}`)
   const row: Row = { value: 'old', loads: 0, isFailing: false }
   rows.set(key, row)
   return { key, row }

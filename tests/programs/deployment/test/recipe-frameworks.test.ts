@@ -4,18 +4,15 @@ import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import * as hearsay from '@hearsay/node'
-import { transformSync } from 'esbuild'
 import express from 'express'
 import { rateLimit } from 'express-rate-limit'
 import fastify from 'fastify'
 import { expect, it, onTestFinished } from 'vitest'
 import { soon, WINDOW_MS } from '../src/recipe-cluster.ts'
-import { page, recipes } from '../src/recipe-page.ts'
+import { clusterLimiter } from '../src/recipe-limiter.ts'
+import { evaluate, page } from '../src/recipe-page.ts'
 
 const limit = 6
-
-/** Runs code with the given variables in scope. */
-const evaluate = (code: string, scope: object) => new Function(...Object.keys(scope), code)(...Object.values(scope))
 
 const sample = (title: string): string => new RegExp(`^// ${title}.*\n([^\`]+)`, 'm').exec(page)![1]!
 
@@ -35,8 +32,6 @@ const frameworks: ((limiter: unknown) => Promise<Server>)[] = [
 ]
 
 it('node:http, Fastify and Express on three members enforce one shared limit', async () => {
-  const { code } = transformSync(recipes.get('limiter.ts')!, { loader: 'ts', format: 'cjs' })
-  const { clusterLimiter } = evaluate(`${code}return module.exports`, { module: {}, require: () => hearsay })
   const transport = hearsay.memoryNetwork()
   const nodes: hearsay.HearsayNode[] = []
   const urls: string[] = []
@@ -49,7 +44,7 @@ it('node:http, Fastify and Express on three members enforce one shared limit', a
     await once(server.listen(0, '127.0.0.1'), 'listening')
     urls.push(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
   }
-  await soon(() => expect(nodes.map((node) => node.ring('limits-api').working().length)).toEqual([3, 3, 3]))
+  await soon(() => expect(nodes.map((node) => node.ring('sharding/limits-api').working().length)).toEqual([3, 3, 3]))
 
   const statuses: number[] = []
   for (const url of [...urls, ...urls, ...urls]) statuses.push((await fetch(url)).status)

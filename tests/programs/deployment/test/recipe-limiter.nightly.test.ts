@@ -16,18 +16,16 @@ async function burst(user: string, replicas = cluster.replicas, each = 2 * LIMIT
   return responses.filter(({ status }) => status === 200).length
 }
 
-/** Waits until each replica has received the user's hits, without adding any. */
-const replicated = (user: string, hits: number): Promise<void> =>
-  soon(async () => {
-    for (const replica of cluster.replicas)
-      expect(Number((await call(replica, `/hits/${user}`)).text)).toBeGreaterThanOrEqual(hits)
-  })
+/** Enough users that every replica owns some, except once in 60,000 runs. */
+const users = (prefix: string): string[] => Array.from({ length: 30 }, (_, index) => `${prefix}-${index}`)
 
-async function block(owner: Replica, prefix: string): Promise<string> {
-  const user = await cluster.keyOf(owner, 'limits', prefix)
-  await burst(user, [owner], LIMIT)
-  await replicated(user, LIMIT)
-  return user
+/** Returns the number of admitted requests of each user. */
+const bursts = (all: readonly string[], replicas: Replica[], each: number): Promise<number[]> =>
+  Promise.all(all.map((user) => burst(user, replicas, each)))
+
+/** Makes requests one at a time, since a burst that makes the owner late is counted elsewhere. */
+async function block(all: readonly string[], replica: Replica): Promise<void> {
+  for (const user of all) while ((await burst(user, [replica], 1)) > 0);
 }
 
 it('the limiter admits exactly the limit while the owner responds in time', async () => {
@@ -47,7 +45,8 @@ it('the limiter admits exactly the limit while the owner responds in time', asyn
 
 it('the limiter reports the end of the window, and supports decrement and resetKey', async () => {
   const [a] = await cluster.three()
-  const user = await block(a, 'reset')
+  const user = 'reset'
+  await burst(user, [a], LIMIT)
   await call(a, `/limited/${user}/refund`, { method: 'POST' })
   expect(await burst(user, [a])).toBe(1)
   const { status, headers } = await call(a, `/limited/${user}`)
@@ -57,50 +56,46 @@ it('the limiter reports the end of the window, and supports decrement and resetK
 })
 
 it('the limiter keeps its counts after every process that counted them is replaced', async () => {
-  const replicas = await cluster.three()
-  const blocked: string[] = []
-  for (const replica of replicas) blocked.push(await block(replica, `blocked-${replica.name}`))
-  // This user is not seen during the deploy, so no new process counts for it.
-  const idle = await block(replicas[0], 'idle')
+  const [a] = await cluster.three()
+  // The idle users are not seen during the deploy, so no new process counts for them.
+  const [blocked, idle] = [users('blocked'), users('idle')]
+  await block([...blocked, ...idle], a)
   await cluster.rollingRestart(async (fresh) => {
-    for (const user of blocked) expect(await burst(user, [fresh], 1)).toBe(0)
+    expect(await bursts(blocked, [fresh], 1)).toEqual(blocked.map(() => 0))
   })
-  expect(await burst(idle)).toBe(0)
+  expect(await bursts(idle, cluster.replicas, 1)).toEqual(idle.map(() => 0))
 })
 
-it('keeps users blocked when their owner is killed, and admits at most the limit per process', async () => {
+it('a crash lets only the users of its process start again, within the limit per process', async () => {
   const [a] = await cluster.three()
-  const blocked = await block(a, 'killed')
-  const user = await cluster.keyOf(a, 'limits', 'new-in-crash')
-  let admitted = await burst(user, [a], LIMIT / 2)
+  const all = users('killed')
+  await block(all, a)
   await cluster.stop(a, 'SIGKILL')
-  admitted += await burst(user)
-  expect(await burst(blocked, cluster.replicas, 1)).toBe(0)
+  const meanwhile = await bursts(all, cluster.replicas, LIMIT + 1)
   await cluster.settled()
-  expect(await burst(user)).toBe(0)
-  expect(admitted).toBeGreaterThanOrEqual(LIMIT)
-  expect(admitted).toBeLessThanOrEqual(3 * LIMIT)
+  expect(meanwhile).toContain(0)
+  expect(Math.max(...meanwhile)).toBeGreaterThanOrEqual(LIMIT)
+  expect(Math.max(...meanwhile)).toBeLessThanOrEqual(3 * LIMIT)
+  await block(all, cluster.replicas[0]!)
+  expect(await bursts(all, cluster.replicas, 1)).toEqual(all.map(() => 0))
 })
 
-it('keeps users blocked while their owner is paused, and admits at most the limit per process', async () => {
+it('limits users while their owner is paused, and keeps the counts of both sides afterwards', async () => {
   const [a] = await cluster.three()
-  const blocked = await block(a, 'paused')
-  const user = await cluster.keyOf(a, 'limits', 'new-in-pause')
-  const unseen = await cluster.keyOf(a, 'limits', 'unseen')
-  const bursts: Promise<number>[] = []
+  const [before, meanwhile] = [users('before-pause'), users('in-pause')]
+  await block(before, a)
   await cluster.pause(a, async () => {
-    bursts.push(burst(user))
-    expect(await burst(blocked, cluster.replicas, 1)).toBe(0)
-    await Promise.all(bursts)
+    const admitted = await bursts(users('burst-in-pause'), cluster.replicas, 2 * LIMIT)
+    expect(Math.min(...admitted)).toBeGreaterThanOrEqual(LIMIT)
+    expect(Math.max(...admitted)).toBeLessThanOrEqual(3 * LIMIT)
     await cluster.settled()
-    await burst(unseen)
-    // The paused process handles these as it resumes, possibly before it learns of the others' hits.
-    bursts.push(burst(user, [a], 4 * LIMIT))
+    await block(meanwhile, cluster.replicas[0]!)
+    // Gives each bucket of the paused process a second copy.
+    await bursts(before, cluster.replicas, 1)
   })
-  const admitted = (await Promise.all(bursts)).reduce((sum, count) => sum + count)
-  expect(admitted).toBeGreaterThanOrEqual(LIMIT)
-  expect(admitted).toBeLessThanOrEqual(3 * LIMIT)
   await cluster.settled()
-  await replicated(unseen, LIMIT)
-  expect(await burst(unseen)).toBe(0)
+  const all = [...before, ...meanwhile]
+  // Two more rounds cannot block a user whose count was lost.
+  await bursts(all, [a], 1)
+  expect(await bursts(all, [a], 1)).toEqual(all.map(() => 0))
 })

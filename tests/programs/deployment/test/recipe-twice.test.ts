@@ -32,11 +32,7 @@ it('two limiters count the same user separately, even on the same route', async 
   expect((await call(replica, '/limited/ann')).status).toBe(200)
 })
 
-it('a slash in the name of a limiter or of a set of rooms causes no key collision with another', async ({
-  onTestFinished,
-}) => {
-  await call(replica, '/limited/second%2Fcid')
-  expect((await call(replica, '/second/limited/cid')).status).toBe(200)
+it('a slash in the name of a set of rooms causes no key collision with another', async ({ onTestFinished }) => {
   const dan = await RoomClient.connect(`${replica.url}/rooms/second%2Fhall/dan`)
   const eve = await RoomClient.connect(`${replica.url}/second/rooms/hall/eve`)
   onTestFinished(() => {
