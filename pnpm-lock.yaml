@@ -507,6 +507,9 @@ importers:
       github-slugger:
         specifier: 'catalog:'
         version: 2.0.0
+      keyv:
+        specifier: 'catalog:'
+        version: 6.3.0
       lru-cache:
         specifier: 'catalog:'
         version: 11.6.12

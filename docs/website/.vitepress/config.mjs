@@ -36,6 +36,7 @@ const builtOnCore = [
   page('Topics', 'topics'),
   page('Typed contracts', 'contracts'),
   page('Presence', 'presence'),
+  page('A replicated map', 'map'),
   page('Replicated writes', 'replicated-writes'),
   page('A replicated store', 'replicated-store'),
   page('Leases', 'leases'),
