@@ -31,6 +31,8 @@ async function open(width) {
     ...visitor,
     count,
     keys,
+    /** Polls the keys whose fate matches. The members report their keys one by one. */
+    withFate: (fate) => expect.poll(async () => keysWith(await keys(), fate)),
     shares: () => expect.poll(() => page.locator('#shares li').allTextContents()),
     /** Waits until every key has three copies, and resolves with the rows. */
     async replicated() {
@@ -65,7 +67,7 @@ afterAll(() => Promise.all([browser?.close(), demo?.stop()]))
 
 for (const [first, second] of [['desktop', 'phone'], ...nightlyOnly(['phone', 'desktop'])]) {
   it(`shows the keys that move when a member is killed, and that none is lost, on a ${first}`, async () => {
-    const { page, press, textOf, shares, replicated, rechecked, count } = await open(first)
+    const { page, press, textOf, shares, withFate, replicated, rechecked, count } = await open(first)
     await shares().toEqual(sharesOf('ada', 'bob', 'cleo', 'dan'))
     const owned = keysOf(await replicated(), 'bob')
     expect(await page.locator('#ring-drawing .shares').count()).toBe(4)
@@ -78,8 +80,9 @@ for (const [first, second] of [['desktop', 'phone'], ...nightlyOnly(['phone', 'd
     await press('Kill bob')
     await textOf('#store-change').toBe(`bob was killed: ${owned.length} of 20 keys moved.`)
     expect((await shown.jsonValue()).join()).not.toContain('leaving')
-    expect(keysWith(await replicated(), /^bob → (ada|cleo|dan)$/)).toEqual(owned)
-    expect(await page.locator('#ring-keys .moved').count()).toBe(owned.length)
+    await replicated()
+    await withFate(/^bob → (ada|cleo|dan)$/).toEqual(owned)
+    await expect.poll(() => page.locator('#ring-keys .moved').count()).toBe(owned.length)
     await shares().toEqual(sharesOf('ada', 'cleo', 'dan'))
     await rechecked()
     expect(await count('lost')).toBe(0)
@@ -91,7 +94,7 @@ for (const [first, second] of [['desktop', 'phone'], ...nightlyOnly(['phone', 'd
   })
 
   it(`shows the keys that a new member takes, and hands back when it stops, on a ${second}`, async () => {
-    const { press, textOf, replicated, rechecked, count } = await open(second)
+    const { press, textOf, withFate, replicated, rechecked, count } = await open(second)
     const name = first === 'desktop' ? 'eve' : 'finn'
     await press('Add a member')
     await textOf('#store-change').toMatch(new RegExp(`^${name} was added: \\d+ of 20 keys moved\\.$`))
@@ -100,7 +103,8 @@ for (const [first, second] of [['desktop', 'phone'], ...nightlyOnly(['phone', 'd
     expect(keysWith(rows, new RegExp(`^\\w+ → ${name}$`))).toEqual(owned)
     await press(`Stop ${name}`)
     await textOf('#store-change').toBe(`${name} was stopped: ${owned.length} of 20 keys moved.`)
-    expect(keysWith(await replicated(), new RegExp(`^${name} → \\w+$`))).toEqual(owned)
+    await replicated()
+    await withFate(new RegExp(`^${name} → \\w+$`)).toEqual(owned)
     await textOf(`#members [data-member=${name}] .seen`).toBe('3 see it left')
     await rechecked()
     expect(await count('lost')).toBe(0)
@@ -135,7 +139,7 @@ if (isFull) {
   })
 
   it('offers to give up the data that a move waits for, and then loses just the keys without a copy', async () => {
-    const { page, press, textOf, keys, replicated, count, killAll } = await open('phone')
+    const { page, press, textOf, keys, withFate, replicated, count, killAll } = await open('phone')
     const kept = keysOf(await replicated(), 'ada')
     await killAll(['bob', 'cleo', 'dan'])
     await textOf('#store-trouble').toMatch(/No quorum for 20 keys.*waits for \w+, \w+ and \w+,/)
@@ -145,7 +149,7 @@ if (isFull) {
     await press('Restart bob')
     await textOf('#store-trouble').toMatch(/waits for \w+, \w+ and bob,/)
     const gone = (await keys()).map(({ key }) => key).filter((key) => !kept.includes(key))
-    expect(keysWith(await keys(), /lost$/)).toEqual(gone)
+    await withFate(/lost$/).toEqual(gone)
     expect(await accessibilityProblems(page)).toEqual([])
     await page.setViewportSize(PHONE.viewport)
     await press('Give up the data')
@@ -157,13 +161,13 @@ if (isFull) {
 }
 
 it('counts every write as lost when all replicas are killed, and still shows the moves of their keys', async () => {
-  const { press, textOf, count, keys, killAll } = await open('desktop')
+  const { press, textOf, count, withFate, killAll } = await open('desktop')
   await killAll(['ada', 'bob', 'cleo', 'dan'])
   await textOf('#store-trouble').toContain('No member is running')
   await expect.poll(() => count('readBack')).toBe(0)
   const acknowledged = await count('acknowledged')
-  expect(await count('lost')).toBe(acknowledged)
-  expect(keysWith(await keys(), /lost$/)).toHaveLength(20)
+  await expect.poll(() => count('lost')).toBe(acknowledged)
+  await withFate(/lost$/).toHaveLength(20)
   await textOf('#events').toMatch(/\d\d:\d\d:\d\dthe store has lost acknowledged writes/)
   for (const name of ['ada', 'bob']) await press(`Restart ${name}`)
   await expect.poll(() => count('readBack')).toBeGreaterThan(40)
@@ -173,5 +177,5 @@ it('counts every write as lost when all replicas are killed, and still shows the
   await textOf('#store-change').toMatch(/: no key moved, and 20 keys have fewer copies\.$/)
   await press('Restart cleo')
   await textOf('#store-change').toBe('cleo was restarted: 20 of 20 keys moved.')
-  expect(keysWith(await keys(), /^→ cleo, \d+ lost$/)).toHaveLength(20)
+  await withFate(/^→ cleo, \d+ lost$/).toHaveLength(20)
 })
