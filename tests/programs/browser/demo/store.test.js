@@ -130,7 +130,7 @@ if (isFull) {
     const { press, textOf, rechecked, count } = await open('desktop')
     await press('Split the network')
     await textOf('#store-trouble').toMatch(/No quorum for \d+ keys?: .*Heal the network/)
-    expect(await count('failed')).toBeGreaterThan(0)
+    await expect.poll(() => count('failed')).toBeGreaterThan(0)
     expect(await count('lost')).toBe(0)
     await press('Heal the network')
     await textOf('h1').toBe('4 of 6 members are running')
