@@ -98,5 +98,10 @@ it('applies limits on every distributor, keeps them and the samples when all mem
   await waitFor('a read succeeds', async () => (await read('distributor-2')).status === 200)
   expect((await read('distributor-2')).body).toEqual(samples(2))
   expect(await push('distributor-2', 'small', samples(3))).toBe(429)
+
+  const setLimits = async (tenant: string) =>
+    (await deployment.request('distributor-2', 'PUT', `/limits?tenant=${tenant}`, {})).status
+  for (let count = 1; count < 1000; count++) expect(await setLimits(`tenant-${count}`)).toBe(200)
+  expect([await setLimits('one-too-many'), await setLimits('small')]).toEqual([409, 200])
   await expect(deployment.start(['distributor-3'], newKey())).rejects.toThrow('most seeds answered with another key')
 })
