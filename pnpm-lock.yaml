@@ -358,6 +358,9 @@ importers:
       '@hearsay/config':
         specifier: workspace:^
         version: link:../../packages/operations/config
+      '@hearsay/map':
+        specifier: workspace:^
+        version: link:../../packages/extensions/map
       '@hearsay/node':
         specifier: link:../node
         version: link:../node
@@ -443,6 +446,9 @@ importers:
       '@hearsay/lease':
         specifier: workspace:^
         version: link:../packages/extensions/lease
+      '@hearsay/map':
+        specifier: workspace:^
+        version: link:../packages/extensions/map
       '@hearsay/membership':
         specifier: workspace:^
         version: link:../packages/membership
@@ -501,6 +507,9 @@ importers:
       github-slugger:
         specifier: 'catalog:'
         version: 2.0.0
+      keyv:
+        specifier: 'catalog:'
+        version: 6.3.0
       lru-cache:
         specifier: 'catalog:'
         version: 11.6.12
@@ -585,6 +594,9 @@ importers:
 
   examples/replicated-store:
     dependencies:
+      '@hearsay/map':
+        specifier: workspace:^
+        version: link:../../packages/extensions/map
       '@hearsay/node':
         specifier: link:../../apps/node
         version: link:../../apps/node
