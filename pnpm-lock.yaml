@@ -1467,6 +1467,9 @@ importers:
       '@hearsay/lease':
         specifier: workspace:^
         version: link:../../../packages/extensions/lease
+      '@hearsay/map':
+        specifier: workspace:^
+        version: link:../../../packages/extensions/map
       '@hearsay/membership':
         specifier: workspace:^
         version: link:../../../packages/membership
@@ -1516,6 +1519,9 @@ importers:
       '@hearsay/lease':
         specifier: workspace:^
         version: link:../../../packages/extensions/lease
+      '@hearsay/map':
+        specifier: workspace:^
+        version: link:../../../packages/extensions/map
       '@hearsay/membership':
         specifier: workspace:^
         version: link:../../../packages/membership

@@ -26,6 +26,7 @@ const summaries: Readonly<Record<string, string>> = {
   replicas: 'a replicated store that keeps its data while its ring scales, deploys, crashes and stops',
   orchestrated:
     'a replicated store that Kubernetes deploys, scales and kills, with hooks that are slow, throw and hang',
+  map: 'the replicated map under Kubernetes, with wrong clocks, long absences and old volumes',
   clocks: 'the store of whole nodes under wrong clocks, deletions, expiry and restored values',
   sample: 'a few seeds of each simulation above, and every seed that has ever failed',
   digests: 'a digest of all traffic and events of each seed, which a refactoring must keep',

@@ -21,7 +21,7 @@ const HOOK_FAULT_MS = 45_000
 
 const hookFaults = ['read', 'write', 'drop'].flatMap((hook) => [`${hook} throws`, `${hook} hangs`]) as HookFault[]
 const AFTER_CRASH = ['RING_INSTANCE_FORGOTTEN', 'STORE_NOT_TRANSFERRED']
-const WHILE_UNREACHABLE = [...AFTER_CRASH, 'SEED_UNREACHABLE', 'RING_WAITING', 'RING_MOVE_FAILED']
+export const WHILE_UNREACHABLE = [...AFTER_CRASH, 'SEED_UNREACHABLE', 'RING_WAITING', 'RING_MOVE_FAILED']
 const majorityOf = (count: number): number => Math.floor(count / 2) + 1
 
 /** Allows what follows from the end of some instances. Returns whether they can be a majority of a key's replicas. */
@@ -35,7 +35,7 @@ function allowEndOf(scene: Scene, victims: readonly Instance[], copies = scene.c
 }
 
 /** Ends instances, and waits for the ring to recover by itself. */
-async function endAndRecover(
+export async function endAndRecover(
   scene: Scene,
   victims: readonly Instance[],
   end: () => unknown,
@@ -51,7 +51,7 @@ async function endAndRecover(
   else if (!scene.case.isOnDisk) scene.peakCopies = scene.copiesOn()
 }
 
-const untilListed = (scene: Scene): Promise<void> =>
+export const untilListed = (scene: Scene): Promise<void> =>
   scene.sleep(scene.case.isOnDisk ? 0 : LISTED_MS + scene.case.dnsLagMs)
 
 function crashAndDelete({ pod }: Instance): void {
@@ -65,9 +65,9 @@ function destroyVolume(scene: Scene, { pod, copy }: Instance): void {
 }
 
 /** Gives up an instance as the manual says: with `acceptLoss` only if an error advises it. */
-async function forget(scene: Scene, id: string): Promise<void> {
+export async function forget(scene: Scene, id: string, by = scene.serving): Promise<void> {
   const { ledger } = scene
-  const { node, ring } = scene.pick(scene.serving)
+  const { node, ring } = scene.pick(by)
   await scene.until(() => !/alive|suspect/.test(node!.member(id)?.status ?? ''), VERDICT_MS)
   const forgotten = ring!.forget(id).catch((error: unknown) => {
     ledger.trace(`forget ${id} rejects: ${textOf(error)}`)

@@ -66,7 +66,7 @@ export class Instance {
       if (scene.case.isOnDisk) scene.volumes.set(this.pod.volume!, this.copy)
       scene.ledger.copies.add(this.copy)
       scene.instances.add(this)
-      this.container.onEnd = (ending) => this.#onEnd(ending)
+      this.container.onEnd = (ending) => this.onEnd(ending)
       scene.onStart(this)
     }
     this.#start().catch((error: unknown) => {
@@ -79,8 +79,8 @@ export class Instance {
 
   async #start(): Promise<void> {
     const scene = this.#scene
-    const { container, pod, storage } = this
-    const { replicationFactor, zoneCount, isOnDisk, hasPodNames, tokens } = scene.case
+    const { container, pod } = this
+    const { hasPodNames } = scene.case
     const node = await withFixedHostName(() =>
       createNode({
         ...container.process.options,
@@ -93,32 +93,47 @@ export class Instance {
     this.node = node
     if (!hasPodNames) scene.ledger.trace(`${pod.name} is named ${node.name}`)
 
-    const ring = node.ring(defineRing('store', { replicationFactor, zoneAwareness: zoneCount > 0 }), { zone: pod.zone })
+    const ring = this.ringOf(node)
     this.ring = ring
     if (this.role === 'caller') {
-      // DNS may not list the instances yet.
-      await scene.until(() => node.joined, Number.POSITIVE_INFINITY)
+      await this.startCalling(node)
       this.state = 'serving'
       container.isReady = true
       scene.caller = this
       return
     }
-    node.rpc(put).handle(({ key, id }) => storage.put(key, id))
-    node.rpc(get).handle((key) => storage.get(key))
     container.onSigterm = () => void this.#leave(node, ring)
     this.#enter('joining')
-    const options = { tokens, keepOnLeave: isOnDisk, ...(this.role === 'instance' && { handover: storage.handover }) }
-    const mayFound = this.#mayFound()
-    await ring.join({ ...options, ...(mayFound !== undefined && { mayFound }) }).catch((error: unknown) => {
-      const isUnknown = scene.mode.commit && mayFound !== undefined && /^OPTION_INVALID.*mayFound/s.test(textOf(error))
-      if (!isUnknown) throw error
-      return ring.join(options)
-    })
+    await this.join(node, ring, this.#mayFound())
     if (this.state !== 'joining') return
     this.#enter('serving')
     this.copy.isJoined = true
     container.isReady = true
     scene.onJoin(this)
+  }
+
+  protected ringOf(node: HearsayNode): Ring {
+    const { replicationFactor, zoneCount } = this.#scene.case
+    return node.ring(defineRing('store', { replicationFactor, zoneAwareness: zoneCount > 0 }), { zone: this.pod.zone })
+  }
+
+  /** DNS may not list the instances yet. */
+  protected startCalling(node: HearsayNode): Promise<unknown> {
+    return this.#scene.until(() => node.joined, Number.POSITIVE_INFINITY)
+  }
+
+  protected join(node: HearsayNode, ring: Ring, mayFound: boolean | undefined): Promise<unknown> {
+    const { storage } = this
+    const { case: each, mode } = this.#scene
+    node.rpc(put).handle(({ key, id }) => storage.put(key, id))
+    node.rpc(get).handle((key) => storage.get(key))
+    const hooks = this.role === 'instance' && { handover: storage.handover }
+    const options = { tokens: each.tokens, keepOnLeave: each.isOnDisk, ...hooks }
+    return ring.join({ ...options, ...(mayFound !== undefined && { mayFound }) }).catch((error: unknown) => {
+      const isUnknown = mode.commit && mayFound !== undefined && /^OPTION_INVALID.*mayFound/s.test(textOf(error))
+      if (!isUnknown) throw error
+      return ring.join(options)
+    })
   }
 
   /** Without `publishNotReadyAddresses`, an operator lets one pod found a ring in memory, while there is none. */
@@ -157,7 +172,7 @@ export class Instance {
     scene.peakCopies = Math.max(scene.peakCopies, scene.copiesOn(placed))
   }
 
-  #onEnd(ending: Ending): void {
+  protected onEnd(ending: Ending): void {
     const { ledger, instances } = this.#scene
     this.state = 'ended'
     instances.delete(this)

@@ -61,6 +61,8 @@ export class Ledger extends Journal<Invariant> {
   readonly copies = new Set<Copy>()
   /** When each warning was last logged, by code. */
   readonly warnedAtMs = new Map<string, number>()
+  /** Since when the current step allows a loss, if it does. */
+  lossAllowedAtMs: number | undefined
   #allowances: Allowance[] = []
   readonly #violationCounts = new Map<string, number>()
 
@@ -73,6 +75,7 @@ export class Ledger extends Journal<Invariant> {
   /** Allows something until the ring is calm again. */
   allow(allowance: Allowance): void {
     this.#allowances.push(allowance)
+    if (allowance.loss) this.lossAllowedAtMs ??= this.now
   }
 
   allows(what: Exclude<keyof Allowance, 'warnings'>): boolean {
@@ -85,6 +88,7 @@ export class Ledger extends Journal<Invariant> {
 
   endAllowances(): void {
     this.#allowances = []
+    this.lossAllowedAtMs = undefined
   }
 
   begin(key: string): Write {

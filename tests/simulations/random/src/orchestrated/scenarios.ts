@@ -3,7 +3,7 @@ import { maxScanMs, type OrchestratedCase } from './case.ts'
 
 type Scenario = Partial<OrchestratedCase>
 
-const usual = {
+export const usual = {
   replicationFactor: 3,
   size: 3,
   controller: 'Deployment',
@@ -25,7 +25,7 @@ const usual = {
   steps: 1,
 } as const satisfies Scenario
 
-const onDisk = { controller: 'Parallel', isOnDisk: true, hasVolumes: true } as const satisfies Scenario
+export const onDisk = { controller: 'Parallel', isOnDisk: true, hasVolumes: true } as const satisfies Scenario
 
 export const scenarios = {
   'cut-off-deploy': { steps: [{ name: 'cut-off deploy' }] },

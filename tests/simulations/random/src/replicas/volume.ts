@@ -40,7 +40,7 @@ export class Volume {
   }
 }
 
-async function copyFiles(fromHost: Host, fromPath: string, toHost: Host, toPath: string): Promise<void> {
+export async function copyFiles(fromHost: Host, fromPath: string, toHost: Host, toPath: string): Promise<void> {
   const [reader, writer] = [fromHost.spawn(), toHost.spawn()]
   const [source, target] = [reader.options.system.disk, writer.options.system.disk]
   const copy = async (from: string, to: string): Promise<void> => {

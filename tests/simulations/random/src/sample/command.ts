@@ -8,6 +8,7 @@ import { run as delivery } from '../delivery/command.ts'
 import { run as durability } from '../durability/command.ts'
 import { run as leases } from '../leases/command.ts'
 import type { Command } from '../main.ts'
+import { run as map } from '../map/command.ts'
 import { run as messaging } from '../messaging/command.ts'
 import { run as nodes } from '../nodes/command.ts'
 import { run as orchestrated } from '../orchestrated/command.ts'
@@ -34,6 +35,7 @@ const commands = {
   delivery,
   durability,
   leases,
+  map,
   messaging,
   nodes,
   orchestrated,

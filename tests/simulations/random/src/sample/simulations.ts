@@ -25,6 +25,7 @@ export const simulations: readonly SampledSimulation[] = [
   { line: 'replicas --handover --faults', gate: 2, nightly: 80 },
   { line: 'orchestrated', gate: 10, nightly: 200 },
   { line: 'orchestrated --scenario all', gate: 1, nightly: 3 },
+  { line: 'map', gate: 8, nightly: 300 },
   { line: 'sharding', gate: 2, nightly: 20 },
   { line: 'durability', gate: 3, nightly: 30 },
   { line: 'clocks', gate: 4, nightly: 100 },
