@@ -36,7 +36,7 @@ export interface Protocol {
   readonly merge: RequestDefinition<readonly Entry[], void>
   /** Says that all replicas have these markers. */
   readonly settle: RequestDefinition<readonly Version[], void>
-  /** Returns the next keys with a value, ordered by their hashes and then by their bytes. */
+  /** Returns the next keys with a value or a marker, ordered by their hashes and then by their bytes. */
   readonly list: RequestDefinition<{ readonly after: string | null }, readonly string[]>
 }
 

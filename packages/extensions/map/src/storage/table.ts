@@ -40,7 +40,7 @@ const SQL = {
     ON CONFLICT DO UPDATE SET counter = excluded.counter, nonce = excluded.nonce, extension = excluded.extension,
       deadline_ms = excluded.deadline_ms, value = excluded.value, due_ms = excluded.due_ms, settled_at = NULL`,
   scan: `SELECT ${ENTRY} FROM entries WHERE (hash, key) > (?, ?) AND hash <= ? ORDER BY hash, key LIMIT ${PAGE_ROWS}`,
-  keys: 'SELECT key FROM entries WHERE (hash, key) > (?, ?) AND value IS NOT NULL ORDER BY hash, key LIMIT ?',
+  keys: 'SELECT key FROM entries WHERE (hash, key) > (?, ?) ORDER BY hash, key LIMIT ?', // mutant: map-lists-markers
   due: `SELECT key, counter, nonce, value IS NULL FROM entries WHERE due_ms <= ? ORDER BY due_ms LIMIT ${PAGE_ROWS}`,
   postpone: `UPDATE entries SET due_ms = ? WHERE ${VERSION} AND due_ms <= ?`,
   settle: `UPDATE entries SET due_ms = NULL, settled_at = ? WHERE ${VERSION} AND value IS NULL AND settled_at IS NULL`,
@@ -142,7 +142,7 @@ export class Table {
     }
   }
 
-  /** Returns the next keys that have a value. */
+  /** Returns the next keys. A marker counts: its deletion may have failed, and other replicas may still have the value. */
   keys(after: string | null, limit: number): string[] {
     return this.#rows<[string]>('keys', ...(after === null ? [0, ''] : positionOf(after)), limit).map(([key]) => key)
   }
