@@ -39,6 +39,6 @@ const lifetimeOf = ({ deadlineMs }: Entry): number => deadlineMs ?? Number.MAX_S
 export function isNewer(a: Entry | null, b: Entry | null): boolean {
   if (a === null || b === null) return a !== null
   const byVersion = a.counter - b.counter || a.nonce - b.nonce
-  const byMarker = Number(a.value === null) - Number(b.value === null)
+  const byMarker = Number(a.value === null) - Number(b.value === null) // mutant: map-marker-wins
   return (byVersion || byMarker || a.extension - b.extension || lifetimeOf(a) - lifetimeOf(b)) > 0
 }

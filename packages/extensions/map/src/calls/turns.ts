@@ -46,7 +46,7 @@ export class Turns {
     call: () => Promise<Result>,
   ): Promise<Result> {
     const startMs = this.#system.now()
-    if (earlier) await earlier
+    if (earlier) await earlier // mutant: map-own-order
     if (this.#runningCount < MAX_RUNNING_CALLS) this.#runningCount++
     else await new Promise<void>((resolve) => this.#waiting.push(resolve))
     try {

@@ -10,11 +10,13 @@ export interface MapCase extends OrchestratedCase {
   readonly steps: number
   /** The first step, which is otherwise drawn too. */
   readonly firstStep?: MapStepName
+  /** Whether the run goes on until the last marker is gone, which takes a third of its CPU time. */
+  readonly comesToRest: boolean
 }
 
 export function drawMapCase(seed: number): MapCase {
   const random = randomFrom(seedOf('map', seed))
-  const size = pick(random, [1, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 4, 4, 5])
+  const size = pick(random, [1, 1, 2, 2, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 4, 5])
   const isOnDisk = random() < 0.5
   const controller = !isOnDisk && random() < 0.75 ? 'Deployment' : pick(random, ['OrderedReady', 'Parallel'])
   return {
@@ -31,7 +33,8 @@ export function drawMapCase(seed: number): MapCase {
     maxDelayMs: pick(random, [0.5, 2, 10]),
     keyCount: 6,
     tokens: pick(random, [2, 4]),
-    steps: size > 3 ? 1 : pick(random, [1, 1, 2]),
+    steps: size > 3 ? 1 : pick(random, [1, 1, 1, 2]),
+    comesToRest: random() < 0.4,
   }
 }
 
@@ -40,5 +43,5 @@ export function scenarioCase(firstStep: MapStepName, seed: number): MapCase {
   const each = drawMapCase(seed)
   const needsDisk = /volume|file|disk|power|stop/.test(firstStep) && !each.isOnDisk
   const disk = { controller: 'Parallel', isOnDisk: true, hasVolumes: true, hasPodNames: true } as const
-  return { ...each, ...(needsDisk && disk), size: Math.max(3, each.size), steps: 1, firstStep }
+  return { ...each, ...(needsDisk && disk), size: Math.max(3, each.size), steps: 1, firstStep, comesToRest: true }
 }

@@ -94,7 +94,9 @@ function hasReturned({ action, start }: Judged, calls: readonly Judged[]): boole
   if (action.kind !== 'get' || action.value === undefined) return false
   const setEnd = calls.find((each) => each.action.kind === 'set' && each.action.value === action.value)?.end
   const isGone = (each: Action): boolean => each.kind === 'delete' || (each.kind === 'get' && each.value === undefined)
-  return calls.some((each) => isGone(each.action) && each.start > (setEnd ?? Infinity) && (each.end ?? Infinity) < start)
+  return calls.some(
+    (each) => isGone(each.action) && each.start > (setEnd ?? Infinity) && (each.end ?? Infinity) < start,
+  )
 }
 
 export function textOf({ by, action, startMs, end, endMs }: Record): string {

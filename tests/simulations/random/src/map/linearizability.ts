@@ -71,7 +71,11 @@ function placing(ending: bigint, before: readonly Possibility[], running: Map<Op
         const next = (placed | spent) & bit ? undefined : apply(state, operation)
         if (next === undefined) continue
         const isOptional = operation.end === undefined
-        const step = { state: next, placed: isOptional ? placed : placed | bit, spent: isOptional ? spent | bit : spent }
+        const step = {
+          state: next,
+          placed: isOptional ? placed : placed | bit,
+          spent: isOptional ? spent | bit : spent,
+        }
         if (seen.add(step)) queue.push(step)
       }
   }

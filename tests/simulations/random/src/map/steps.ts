@@ -41,7 +41,7 @@ const hasThree = ({ size }: MapScene): boolean => size >= 3
 const hasThreeDisks = (scene: MapScene): boolean => scene.case.isOnDisk && hasThree(scene)
 
 function allowAbsence({ ledger }: MapScene): void {
-  const warnings = [...WHILE_UNREACHABLE, 'RING_REPLICA_FAILING']
+  const warnings = [...WHILE_UNREACHABLE, 'RING_REPLICA_FAILING', 'LINK_BROKEN']
   ledger.allow({ failedCalls: true, failedJoins: true, advice: true, warnings })
 }
 
@@ -117,6 +117,23 @@ export const steps = {
   }),
   'long partition': absence(3, cutOff),
   'long stop': { ...absence(3, stop), isPossible: hasThreeDisks },
+  'long broken link': {
+    weight: 3,
+    isPossible: hasThree,
+    // Nobody is declared dead, and the link may deliver a write long after its key was deleted.
+    async run(scene) {
+      const a = scene.caller ? scene.callers.at(-1)! : scene.pick(scene.serving)
+      const b = scene.pick(othersOf(scene, a))
+      allowAbsence(scene)
+      scene.ledger.trace(`${a.pod.name} is cut off from ${b.pod.name}`)
+      const heal = scene.platform.separate((x, y) => x === a.pod && y === b.pod)
+      await Promise.all(scene.traffic.coldKeys.map((key) => scene.traffic.set(a, key)))
+      await scene.traffic.endColdKeys(othersOf(scene, a).filter((each) => each !== b))
+      await scene.sleep(MARKERS_GONE_MS)
+      heal()
+      await scene.sleep(5000)
+    },
+  },
   'short partitions': {
     weight: 4,
     isPossible: ({ size }) => size > 1,
@@ -221,11 +238,7 @@ export const steps = {
       scene.ledger.trace(`${name} gets an old copy of its volume`)
       scene.ledger.allow({ advice: true, warnings: ['RING_INSTANCE_FORGOTTEN'] })
       ;(scene.controller as StatefulSet).volumes.set(name, backup)
-      await stop(
-        scene,
-        scene.serving.find(({ pod }) => pod.name === name)!,
-        0,
-      )
+      await stop(scene, scene.serving.find(({ pod }) => pod.name === name)!, 0)
       await settle(scene)
     },
   },

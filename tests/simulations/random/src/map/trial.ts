@@ -52,7 +52,10 @@ async function run(scene: MapScene, each: MapCase): Promise<void> {
     await calmDown(scene)
     await traffic.entries(scene.pick(scene.callers))
   }
-  await checkAtRest(scene)
+  if (each.comesToRest) await checkAtRest(scene)
+  // New values must outrank every marker, also one that only some replicas still have.
+  await Promise.all(scene.keys.map((key) => traffic.set(scene.pick(scene.callers), key)))
+  await traffic.entries(scene.pick(scene.callers))
 }
 
 function drawStep(scene: MapScene, random: () => number): MapStepName {
@@ -93,7 +96,4 @@ async function checkAtRest(scene: MapScene): Promise<void> {
   const live = await traffic.entries(scene.pick(scene.callers))
   const isExact = markers === 0 && entries === live.length * scene.copiesOn()
   journal.require(isExact, 'at-rest', () => `the map has ${live.length} keys, but its members have ${metrics}`)
-  // New values must not lose to markers that are gone.
-  await Promise.all(scene.keys.map((key) => traffic.set(scene.pick(scene.callers), key)))
-  await traffic.entries(scene.pick(scene.callers))
 }

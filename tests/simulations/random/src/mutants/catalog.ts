@@ -4,6 +4,7 @@ import { clockMutants } from '../clocks/mutants.ts'
 import { deliveryMutants } from '../delivery/mutants.ts'
 import { durabilityMutants } from '../durability/mutants.ts'
 import { leaseMutants } from '../leases/mutants.ts'
+import { mapMutants, mapRuleMutants } from '../map/mutants.ts'
 import { messagingMutants } from '../messaging/mutants.ts'
 import { nodeMutants } from '../nodes/mutants.ts'
 import { orchestratedMutants } from '../orchestrated/mutants.ts'
@@ -31,7 +32,8 @@ export const mutantsBySimulation = {
   routine: routineMutants,
   orchestrated: orchestratedMutants,
   replicas: replicaMutants,
+  map: mapMutants,
 }
 
 /** The mutants that scripted tests kill, by the name of their package or feature. */
-export const mutantsByPackage = { kv: storeMutants, streams: streamMutants, ring: ringMutants }
+export const mutantsByPackage = { kv: storeMutants, streams: streamMutants, ring: ringMutants, map: mapRuleMutants }

@@ -9,6 +9,8 @@ import { LEVELS } from '../durability/setup.ts'
 import { durabilityTrial } from '../durability/trial.ts'
 import { drawLeaseCase } from '../leases/case.ts'
 import { leaseTrial } from '../leases/trial.ts'
+import { caseOf as mapCaseOf } from '../map/command.ts'
+import { mapTrial } from '../map/trial.ts'
 import { drawMessagingCase } from '../messaging/case.ts'
 import { guardedMessagingTrial } from '../messaging/run.ts'
 import { drawNodesCase } from '../nodes/case.ts'
@@ -49,4 +51,5 @@ serveTrials({
   routine: (seed, name) =>
     name === 'quorum' ? quorumTrial(seed, seed % 2 === 0 ? 'composed' : 'node') : writeOrderTrial(seed, 5),
   replicas: (seed) => replicasTrial(seed, { handover: true, stepCount: DEFAULT_STEPS }),
+  map: (seed, name) => mapTrial(mapCaseOf(seed, name)),
 } satisfies Record<keyof typeof mutantsBySimulation, Trial>)
