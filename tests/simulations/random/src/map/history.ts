@@ -9,7 +9,7 @@ export type MapInvariant = 'linearizable' | 'no-return' | 'listed-once' | 'at-re
 /** How many calls a violation shows. */
 const SHOWN_CALLS = 8
 
-export interface Record {
+export interface CallRecord {
   readonly key: string
   readonly by: string
   action: Action
@@ -25,19 +25,23 @@ interface WrongClock {
   toMs: number
 }
 
-type Judged = Record & Operation
+type Judged = CallRecord & Operation
 
 export class History {
   readonly #journal: Journal<MapInvariant>
   readonly #clocks: WrongClock[] = []
-  #records: Record[] = []
+  #records: CallRecord[] = []
   #sequence = 0
 
   constructor(journal: Journal<MapInvariant>) {
     this.#journal = journal
   }
 
-  begin(key: string, by: string, action: Action): Record {
+  get hasHadWrongClock(): boolean {
+    return this.#clocks.length > 0
+  }
+
+  begin(key: string, by: string, action: Action): CallRecord {
     const startMs = this.#journal.now
     const record = { key, by, action, start: this.#sequence++, startMs, end: undefined, endMs: Infinity }
     this.#records.push(record)
@@ -45,17 +49,17 @@ export class History {
   }
 
   /** Says that a call cannot have taken effect until now. */
-  postpone(record: Record): void {
+  postpone(record: CallRecord): void {
     record.start = this.#sequence++
     record.startMs = this.#journal.now
   }
 
-  resolve(record: Record, action: Action): void {
+  resolve(record: CallRecord, action: Action): void {
     Object.assign(record, { action, end: this.#sequence++, endMs: this.#journal.now })
   }
 
   /** A write that has rejected, or whose process has ended, may take effect at any later time. */
-  abandon(record: Record): void {
+  abandon(record: CallRecord): void {
     record.endMs = this.#journal.now
   }
 
@@ -63,7 +67,9 @@ export class History {
   noteWrongClock(offsetMs: number): () => void {
     const clock = { offsetMs, fromMs: this.#journal.now, toMs: Infinity }
     this.#clocks.push(clock)
-    return () => void (clock.toMs = this.#journal.now)
+    return () => {
+      clock.toMs = this.#journal.now
+    }
   }
 
   /** Checks the results up to a time, and forgets all calls. No key may have a value afterwards. */
@@ -80,7 +86,7 @@ export class History {
     }
   }
 
-  #judged(record: Record, untilMs: number): Judged[] {
+  #judged(record: CallRecord, untilMs: number): Judged[] {
     const { action, startMs, endMs } = record
     const end = endMs <= untilMs ? record.end : undefined
     if (startMs > untilMs || (end === undefined && action.kind === 'get')) return []
@@ -99,7 +105,7 @@ function hasReturned({ action, start }: Judged, calls: readonly Judged[]): boole
   )
 }
 
-export function textOf({ by, action, startMs, end, endMs }: Record): string {
+export function textOf({ by, action, startMs, end, endMs }: CallRecord): string {
   const { kind, ...details } = action
   const result = Object.entries(details).map(([name, value]) => ` ${name} ${value}`)
   const span = `${timeText(startMs)} to ${end === undefined ? 'no result' : timeText(endMs)}`

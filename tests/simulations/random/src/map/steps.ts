@@ -13,7 +13,13 @@ const MAX_SIZE = 6
 /** After this time, the marker of a key that had a second to live is gone, if all replicas have it. */
 const MARKERS_GONE_MS = 180_000
 const [MINUTE_MS, HOUR_MS, DAY_MS] = [60_000, 3_600_000, 86_400_000]
-const CLOCK_WARNINGS = ['CLOCK_BEHIND', 'CLOCK_SET_BACK', 'CLOCK_SKEW', 'VALUE_FROM_FUTURE', 'RING_ENTRY_REPAIRED']
+export const CLOCK_WARNINGS = [
+  'CLOCK_BEHIND',
+  'CLOCK_SET_BACK',
+  'CLOCK_SKEW',
+  'VALUE_FROM_FUTURE',
+  'RING_ENTRY_REPAIRED',
+]
 
 export interface MapStepKind {
   readonly weight: number

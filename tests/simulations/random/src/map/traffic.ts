@@ -1,6 +1,6 @@
 /** The calls of the map's users. Hot keys get bursts of concurrent calls. Cold keys rest, so that their markers go. */
 import { textOf as errorText } from '../orchestrated/ledger.ts'
-import { type Record, textOf } from './history.ts'
+import { type CallRecord, textOf } from './history.ts'
 import type { Member } from './member.ts'
 import type { Action } from './model.ts'
 import type { MapScene } from './scene.ts'
@@ -17,7 +17,7 @@ const SLOW = { extraMs: 200, trips: 16 }
 
 interface Running {
   readonly member: Member
-  readonly records: readonly Record[]
+  readonly records: readonly CallRecord[]
 }
 
 export class Traffic {
@@ -163,7 +163,7 @@ export class Traffic {
     member: Member,
     keys: readonly string[],
     action: Action,
-    run: () => Promise<readonly Action[] | void>,
+    run: () => Promise<readonly Action[]> | Promise<void>,
   ): Promise<void> {
     const scene = this.#scene
     const { ledger, journal, history } = scene
@@ -197,7 +197,7 @@ export class Traffic {
   }
 
   /** A member's calls of a key take effect after its earlier writes of that key. */
-  #postponeLater(member: Member, write: Record): void {
+  #postponeLater(member: Member, write: CallRecord): void {
     for (const call of this.#running) {
       const [record] = call.records
       const isLater = call.records.length === 1 && record!.key === write.key && record!.start > write.start

@@ -8,7 +8,7 @@ import type { MapCase } from './case.ts'
 import type { Member } from './member.ts'
 import { LATE_EXTENSION_MS } from './model.ts'
 import { MapScene } from './scene.ts'
-import { type MapStepKind, type MapStepName, steps } from './steps.ts'
+import { CLOCK_WARNINGS, type MapStepKind, type MapStepName, steps } from './steps.ts'
 
 /** Every wait has a limit of its own. */
 const RUN_LIMIT_MS = 24 * 3_600_000
@@ -76,6 +76,8 @@ async function calmDown(scene: MapScene): Promise<void> {
   const { lossAllowedAtMs } = ledger
   ledger.trace('CALM')
   ledger.endAllowances()
+  // A member may notice only later that its clock was corrected.
+  if (history.hasHadWrongClock) ledger.allow({ warnings: CLOCK_WARNINGS })
   if (lossAllowedAtMs === undefined) return
   // Any write may be lost, so the history ends where that began, and another begins with an empty map.
   ledger.count('steps that may lose data')
