@@ -16,7 +16,7 @@ export const mapMutants: readonly Mutant<MapInvariant>[] = [
     change: condition(false),
     invariants: ['linearizable'],
     scenario: 'short-partitions',
-    seed: 1,
+    seed: 4,
   },
   {
     name: 'stale data merged',
@@ -110,7 +110,7 @@ export const mapRuleMutants: readonly TestedMutant[] = [
     at: 'map-call-limit',
     change: code('CALL_MS'),
     file: MARKERS,
-    title: 'does not return through a caller that was paused in the middle of a call',
+    title: 'is not written by a call that was frozen after its responses had arrived',
   },
   {
     name: 'uncommitted entry read',

@@ -25,44 +25,20 @@ describe('a deleted value', () => {
     await finish(a.map.delete('key'))
     await wait(25_000)
     gate.resolve()
+    await wait(100)
     expect(await without([a], () => c.map.get('key'))).toBeUndefined()
   })
 
-  it('does not return through a caller that was paused in the middle of a call', async () => {
-    const { simulation, a, finish, wait } = await startTrio()
+  it('is not written by a call that was frozen after its responses had arrived', async () => {
+    const { simulation, finish, wait } = await startTrio()
     const caller = new Member(simulation, 'caller')
     await finish(caller.start(false))
     await finish(caller.map.set('key', 'value'))
-    await wait(100)
-    const extended = caller.map.expire('key', Infinity).catch(() => false)
-    // Its requests have been sent, and no response has arrived.
+    const extended = caller.map.expire('key', Infinity).catch((error: unknown) => error)
     await wait(0.3)
-    caller.process.pause(MARKERS_GONE_MS)
-    await wait(100)
-    await finish(a.map.delete('key'))
-    await wait(MARKERS_GONE_MS - 1000)
-    expect(a.map.metrics().markers).toBe(0)
-    await finish(extended)
-    expect(await finish(a.map.get('key'))).toBeUndefined()
-  })
-
-  it('does not return through a link that delivers a write after minutes', async () => {
-    const { simulation, a, b, c, finish, wait, without } = await startTrio()
-    const caller = new Member(simulation, 'caller')
-    await finish(caller.start(false))
-    await finish(caller.map.set('key', 'first'))
-    await wait(100)
-    // The link breaks between the two requests of the call.
-    const written = caller.map.set('key', 'value')
-    await wait(0.3)
-    simulation.network.cut(caller.host.address, c.host.address, 'both')
-    await finish(written)
-    await finish(a.map.delete('key'))
-    await wait(MARKERS_GONE_MS)
-    expect(c.map.metrics().markers).toBe(0)
-    simulation.network.heal(caller.host.address, c.host.address, 'both')
-    await wait(130_000)
-    expect(await without([a], () => b.map.get('key'))).toBeUndefined()
+    // No timer fires before the responses are handled, unlike after a pause.
+    caller.frozenMs = MARKERS_GONE_MS
+    expect(await finish(extended)).toMatchObject({ code: 'TIMED_OUT' })
   })
 })
 

@@ -19,6 +19,8 @@ export class Member {
   refused: readonly Verb[] = []
   /** Returns what the merge of an entry waits for. */
   holdBack: (entry: Entry) => Promise<void> | false = () => false
+  /** Time that has passed for this process without a turn of its event loop. */
+  frozenMs = 0
   process!: HostProcess
   node!: HearsayNode
   map!: ReplicatedMap<string>
@@ -36,7 +38,9 @@ export class Member {
     const logger = warningLogger(() => {})
     const name = this.#name
     this.process = this.host.spawn()
-    this.node = await createNode({ ...this.process.options, name, join: this.#seeds, dataDir: '/data', logger })
+    const { system: own, transport } = this.process.options
+    const system = { ...own, now: () => own.now() + this.frozenMs }
+    this.node = await createNode({ system, transport, name, join: this.#seeds, dataDir: '/data', logger })
     this.#intercept()
     const options = holdsData ? { storage: this.file.storage, mayFound: name === 'a' } : { holdsData }
     this.map = await replicatedMap<string>(this.node, NAME, options)
