@@ -192,6 +192,7 @@ export class Traffic {
     for (const [at, record] of call.records.entries()) history.resolve(record, outcome.actions?.[at] ?? action)
     scene.detail(text)
     if (mightFail || mayFail() || mightWait) return
+    ledger.count('timed calls')
     const limitMs = SLOW.extraMs + SLOW.trips * scene.case.maxDelayMs
     journal.require(ledger.now - first.startMs <= limitMs, 'no-slow-call', text)
   }

@@ -60,7 +60,7 @@ export class Member {
 
   #intercept(): void {
     for (const verb of ['read', 'prepare', 'merge', 'list'] as const) {
-      const rpc = this.node.rpc.bind(this.node) as (definition: { name: string }) => {
+      const rpc = this.node.rpc.bind(this.node) as unknown as (definition: { name: string }) => {
         handle(handler: (body: never) => unknown): unknown
       }
       const handle = (handler: (body: never) => unknown): unknown =>
