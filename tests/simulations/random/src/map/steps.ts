@@ -90,6 +90,7 @@ function absence(weight: number, begin: (scene: MapScene, victim: Member, awayMs
       await scene.traffic.endColdKeys(othersOf(scene, victim))
       if (isForgotten) {
         scene.ledger.count('forgotten members that return')
+        scene.ledger.allow({ warnings: scene.size === 3 ? ['RING_FEW_COPIES'] : [] })
         await forget(scene, victim.id, othersOf(scene, victim))
       }
       await over

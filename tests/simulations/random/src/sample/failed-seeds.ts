@@ -27,8 +27,8 @@ const clocks = 'clocks --seed SEED'
 export const failedSeeds: readonly FailedSeeds[] = [
   {
     command: 'map --seed SEED',
-    seeds: [5, 60],
-    reason: 'invariant: true warnings of a link and a clock were not allowed',
+    seeds: [5, 60, 221],
+    reason: 'invariant: true warnings of a link, a clock and few copies were not allowed',
   },
   { command: 'orchestrated --seed SEED', seeds: [34], reason: 'a call spun when its member had given up the layout' },
   { command: 'orchestrated --seed SEED', seeds: [65], reason: 'a restarted container founded a second ring' },
