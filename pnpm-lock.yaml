@@ -1538,6 +1538,9 @@ importers:
       '@hearsay/lease':
         specifier: workspace:^
         version: link:../../../packages/extensions/lease
+      '@hearsay/map':
+        specifier: workspace:^
+        version: link:../../../packages/extensions/map
       '@hearsay/membership':
         specifier: workspace:^
         version: link:../../../packages/membership
@@ -1587,6 +1590,9 @@ importers:
       '@hearsay/lease':
         specifier: workspace:^
         version: link:../../../packages/extensions/lease
+      '@hearsay/map':
+        specifier: workspace:^
+        version: link:../../../packages/extensions/map
       '@hearsay/membership':
         specifier: workspace:^
         version: link:../../../packages/membership
