@@ -10,6 +10,7 @@ import {
   type NodeInternals,
   nodeClock,
   type StandardSchema,
+  type TimeLimit,
 } from '@hearsay/runtime/internal'
 import { Register } from '../calls/register.ts'
 import { Turns } from '../calls/turns.ts'
@@ -65,8 +66,11 @@ async function start(node: Node, name: string, options: MapOptions): Promise<Rep
   const register = new Register(ring, protocol, system)
   const turns = new Turns(system)
   const parts = { name, ring, schema, register, turns, list: ring.rpc(protocol.list) }
-  node.addClient?.({ leave: (limit) => limit.allows(turns.flush()), close: () => {} })
-  if (!holdsData) return new MemberMap({ ...parts, replica: undefined })
+  const finishWrites = (limit: TimeLimit): Promise<unknown> => limit.allows(turns.flush())
+  if (!holdsData) {
+    node.addClient?.({ leave: finishWrites, close: () => {} })
+    return new MemberMap({ ...parts, replica: undefined })
+  }
 
   const { maps } = node.activity!
   if (maps.has(name)) throw invalidConfig(`this node already has a map named ${name}. Share that one`)
@@ -89,7 +93,13 @@ async function start(node: Node, name: string, options: MapOptions): Promise<Rep
     throw error
   }
   sweeper.start()
-  node.addClient?.({ leave: () => sweeper.stop(), close })
+  node.addClient?.({
+    leave(limit) {
+      sweeper.stop()
+      return finishWrites(limit)
+    },
+    close,
+  })
   return map
 }
 
