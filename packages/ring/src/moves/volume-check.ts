@@ -10,6 +10,8 @@ export const PEERS_PER_ROUND = 3
 const CHECK_WAIT_MS = 500
 /** How long an instance that has restarted waits for DNS, which takes up to 30 s to list a new pod. */
 const LATE_LIST_MS = 45_000
+/** A container that restarts keeps its address, so an old list has it too. The others then dial it every 2 s. */
+const DIALLED_WITHIN_MS = 3000
 const RETRY_MS = 250
 
 export class VolumeCheck {
@@ -41,14 +43,15 @@ export class VolumeCheck {
     const { system } = link.host
     const subject = `join ${holder.id}`
     try {
-      for (const untilMs = system.now() + LATE_LIST_MS; ; await link.pause(RETRY_MS, signal)) {
+      for (const startMs = system.now(); ; await link.pause(RETRY_MS, signal)) {
         signal.throwIfAborted()
         await this.check(signal)
         const missing = holder.hasData ? this.#lastSeenRunning() : []
         const hasReached = holder.isChecked && missing.some((id) => link.routeTo(id) !== undefined)
-        if (missing.length === 0 || hasReached || system.now() >= untilMs) return
+        if (missing.length === 0 || hasReached || system.now() - startMs >= LATE_LIST_MS) return
         await link.endings.refresh()
-        if (link.endings.areListsCurrent) return // mutant: restart-awaits-list
+        const mayBeDialled = link.endings.lists?.length !== 0 && system.now() - startMs < DIALLED_WITHIN_MS
+        if (link.endings.areListsCurrent && !mayBeDialled) return // mutant: restart-awaits-list
         link.waits.note(
           subject,
           `${shown(holder.id)} has not reached the other instances of the ring ${link.key} (${named(missing)}), and waits for DNS to list them. Check the seeds and the network`,
