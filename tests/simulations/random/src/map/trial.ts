@@ -74,8 +74,11 @@ async function calmDown(scene: MapScene): Promise<void> {
   traffic.stop()
   if (!(await scene.until(() => traffic.isIdle, NEWS_MS))) scene.journal.violate('no-slow-call', 'a call never settles')
   const { lossAllowedAtMs } = ledger
+  const hadBrokenLink = ledger.allowsWarning('LINK_BROKEN')
   ledger.trace('CALM')
   ledger.endAllowances()
+  // A connection recovers only with its next retransmission, so the report of a cut may follow its end.
+  if (hadBrokenLink) ledger.allow({ warnings: ['LINK_BROKEN'] })
   // A member may notice only later that its clock was corrected.
   if (history.hasHadWrongClock) ledger.allow({ warnings: CLOCK_WARNINGS })
   if (lossAllowedAtMs === undefined) return
