@@ -17,7 +17,7 @@ export type MapErrorCode =
   /** The encoded value has more than 1 MiB. Nothing was changed. Fix: store it elsewhere, or divide it among keys. */
   | 'VALUE_TOO_LARGE'
   /**
-   * A replica of the key has reached its `maxBytes`. Nothing was changed. Fix: delete keys, shorten their TTLs, raise
+   * A replica of the key has reached its `maxBytes`. Nothing was changed, unless the error has a `cause`. Fix: delete keys, shorten their TTLs, raise
    * `maxBytes`, or add members.
    */
   | 'MAP_FULL'

@@ -1,6 +1,6 @@
 /** The host's files and memory. */
-import { closeSync, mkdirSync, openSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { closeSync, existsSync, mkdirSync, openSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import type { DatabaseSync } from 'node:sqlite'
 import type { System } from '@hearsay/runtime'
 
@@ -9,6 +9,9 @@ export type MapSystem = Pick<System, 'now' | 'wallNow' | 'random' | 'arm' | 'aft
 /** A member that only calls a map does not load SQLite. */
 export const openDatabase = (path: string): DatabaseSync =>
   new (process.getBuiltinModule('node:sqlite').DatabaseSync)(path)
+
+/** Whether a node has locked this directory on the real disk. A simulated node has its files elsewhere. */
+export const isRealDataDir = (path: string): boolean => existsSync(join(path, 'in-use.json'))
 
 /** Creates a file that only its owner can read, unless it exists. SQLite gives its log the same mode. */
 export function createPrivateFile(path: string): void {

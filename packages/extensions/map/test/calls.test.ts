@@ -171,3 +171,18 @@ it('causes no unhandled rejection for calls that are aborted or closed, and reje
   for (const call of aborted) await expect(call).rejects.toBe('stop')
   for (const call of [...closed, map.get('a')]) await expect(call).rejects.toMatchObject({ code: 'CLOSED' })
 })
+
+it('counts the pages that values of half a page waste', async () => {
+  const { map, run } = await mapsOf(1, { maxBytes: 8 * 2 ** 20 })
+  const fill = async () => {
+    for (const key of keysUpTo(4000)) await map.set(key, 'x'.repeat(2100))
+  }
+  await expect(run(fill())).rejects.toMatchObject({ code: 'MAP_FULL' })
+  expect(map.metrics().entries * 4096).toBeLessThan(1.4 * 8 * 2 ** 20)
+})
+
+it('rejects with MAP_FULL in a burst, whose writes have all found free space', async () => {
+  const { map, run } = await mapsOf(3, { maxBytes: 10_000 })
+  const results = await run(Promise.allSettled(keysUpTo(40).map((key) => map.set(key, 'x'.repeat(1000)))))
+  expect(new Set(results.map((result) => Object(result).reason?.code))).toEqual(new Set([undefined, 'MAP_FULL']))
+})

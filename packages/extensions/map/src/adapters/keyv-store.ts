@@ -3,10 +3,13 @@
  * TTLs as durations and prefixes the keys. Several instances with different namespaces can therefore share one store.
  */
 import type { ReplicatedMap } from '../api/map.ts'
+import { MapError } from '../errors.ts'
 import { UnrestrictedKeys } from './unrestricted-keys.ts'
 
 /** Number of keys that the clearing of a namespace deletes at a time. */
 const DELETIONS_AT_ONCE = 64
+const AMBIGUOUS =
+  'keyvStore: clear() cannot tell which keys are meant. With Keyv 5, call keyvStore(map) for each namespace, and keep useKeyPrefix'
 
 /** The result of {@link keyvStore}. Only Keyv calls its methods. */
 export interface KeyvStore {
@@ -24,10 +27,21 @@ export interface KeyvStore {
 /** Returns a `store` for Keyv. The map must hold nothing else. Throws {@link MapError} CONFIG_INVALID. */
 export function keyvStore(map: ReplicatedMap): KeyvStore {
   const values = new UnrestrictedKeys(map, 'keyvStore')
+  let namespace: string | undefined
+  /** Set if Keyv 5 has shown that `namespace` does not select the keys of the instance that calls `clear`. */
+  let isAmbiguous = false
   const store: KeyvStore = {
+    get namespace(): string {
+      return namespace!
+    },
+    set namespace(value) {
+      isAmbiguous ||= namespace !== undefined && value !== namespace
+      namespace = value
+    },
     get: async (key) => values.get(key),
     getMany: async (keys) => Promise.all(keys.map(store.get)),
     async set(key, value, ttlMs) {
+      isAmbiguous ||= Boolean(namespace) && !key.startsWith(`${namespace}:`)
       await values.set(key, value, ttlMs ? Math.max(ttlMs, 0) : undefined)
       return true
     },
@@ -37,7 +51,10 @@ export function keyvStore(map: ReplicatedMap): KeyvStore {
       await values.delete(key)
       return existed
     },
-    clear: async () => (store.namespace ? deleteByPrefix(values, `${store.namespace}:`) : values.clear()),
+    async clear() {
+      if (isAmbiguous) throw new MapError('CONFIG_INVALID', AMBIGUOUS)
+      await (namespace ? deleteByPrefix(values, `${namespace}:`) : values.clear())
+    },
     iterator: () => values.entries(),
   }
   return store

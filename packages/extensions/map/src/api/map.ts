@@ -53,6 +53,8 @@ export interface ReplicatedMap<Value = unknown, Input = Value> {
   expire(key: string, ttlMs: number, options?: MapCallOptions): Promise<boolean>
   /** Yields each key that exists throughout once, in no particular order. It is no snapshot. */
   entries(options?: MapCallOptions): AsyncGenerator<[key: string, value: Value], void, undefined>
+  /** The same as {@link entries}. */
+  [Symbol.asyncIterator](): AsyncGenerator<[key: string, value: Value], void, undefined>
   /** Deletes the keys that it finds. Those that are set meanwhile may remain. */
   clear(options?: MapCallOptions): Promise<void>
   metrics(): MapMetrics
@@ -132,6 +134,10 @@ export class MemberMap implements ReplicatedMap {
     return cancellable(options?.signal, async () => {
       for await (const keys of this.#keys(options)) await Promise.all(keys.map((key) => this.delete(key, options)))
     })
+  }
+
+  [Symbol.asyncIterator](): AsyncGenerator<[string, unknown], void, undefined> {
+    return this.entries()
   }
 
   metrics(): MapMetrics {

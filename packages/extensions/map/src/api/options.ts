@@ -18,6 +18,8 @@ import { memoryLimit } from '../system.ts'
 /** Maximum length of a key of a replicated map, in characters. @limit */
 export const MAX_MAP_KEY_LENGTH = 1024
 const DEFAULT_MEMORY_BYTES = 512 * 2 ** 20
+/** The rest is for SQLite's overhead, for the heap, and for the keys of members that leave. */
+const CONTAINER_SHARE = 0.4
 const DEFAULT_FILE_BYTES = 16 * 2 ** 30
 
 /** Options of {@link replicatedMap}. */
@@ -35,8 +37,9 @@ export interface MapOptions<Value = unknown, Input = Value> {
    */
   readonly mayFound?: boolean | undefined
   /**
-   * The size from which this member refuses to grow: the bytes of its keys and encoded values, and 64 for each. Default
-   * 512 MiB in memory, or half of a container's limit if that is less, and 16 GiB with `storage`.
+   * The size from which this member refuses to grow: the bytes of its keys and encoded values, and 64 for each. Values
+   * that fill SQLite's pages poorly, such as those of 2 kB, reach it up to a third sooner. Default
+   * 512 MiB in memory, or 40% of a container's limit if that is less, and 16 GiB with `storage`.
    */
   readonly maxBytes?: number | undefined
   /** With false, this member calls the map without holding any of it, as a job should. Default true. */
@@ -83,7 +86,8 @@ export function assertValidMap(node: unknown, name: unknown, options: MapOptions
 }
 
 export const maxBytesOf = ({ maxBytes, storage }: MapOptions): number =>
-  maxBytes ?? (storage ? DEFAULT_FILE_BYTES : Math.min(DEFAULT_MEMORY_BYTES, Math.floor(memoryLimit() / 2)))
+  maxBytes ??
+  (storage ? DEFAULT_FILE_BYTES : Math.min(DEFAULT_MEMORY_BYTES, Math.floor(CONTAINER_SHARE * memoryLimit())))
 
 /** A lone surrogate would be replaced in transit, so that different keys would share an entry. */
 export function assertValidKey(key: unknown): void {

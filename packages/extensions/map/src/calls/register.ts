@@ -2,13 +2,19 @@
  * The calls of one key. Each first asks a quorum of its replicas, and then writes to a quorum if it has to, as in the
  * algorithm of Attiya, Bar-Noy and Dolev. A write is never repeated with another version, which could undo a later one.
  */
-import type { ReplicaResponse, ReplicaRpc, Ring } from '@hearsay/ring'
-import { shown } from '@hearsay/runtime/internal'
+import type { ReplicaResponse, ReplicaRpc, Ring, RingError } from '@hearsay/ring'
+import { codeOf, shown } from '@hearsay/runtime/internal'
 import { type Entry, isNewer, markerOf, type Version } from '../entry.ts'
 import { MapError } from '../errors.ts'
 import { CALL_MS, type Clocks, EXPIRY_GRACE_MS, type Protocol } from '../protocol.ts'
 import type { MapSystem } from '../system.ts'
 import { type ClusterTime, clusterTime } from './cluster-time.ts'
+
+/** The difference between the only two clocks of a call from which it asks for a third, and how long it waits for that. */
+const MAX_CLOCK_DIFFERENCE_MS = 1000
+const THIRD_CLOCK_MS = 150
+/** Maximum number of keys that are remembered for a write with an unknown outcome. Beyond it, every key may have one. */
+const MAX_DOUBTFUL_KEYS = 4096
 
 /** What a call has learned from a quorum. */
 interface Survey extends ClusterTime {
@@ -41,6 +47,10 @@ export class Register {
   readonly #read: ReplicaRpc<Protocol['read']>
   readonly #prepare: ReplicaRpc<Protocol['prepare']>
   readonly #merge: ReplicaRpc<Protocol['merge']>
+  /** The highest counter that this member has used. A write that failed may be on a replica that no later one hears from. */
+  #counter = 0
+  /** The keys whose latest `set` by this member has failed, and may still take effect. */
+  readonly #doubtful = new Set<string>()
 
   constructor(ring: Ring, protocol: Protocol, system: MapSystem) {
     this.#ring = ring
@@ -61,20 +71,17 @@ export class Register {
     const body = { key, valueBytes: value.length }
     const responses = await this.#prepare.quorum(key, body, { op: 'read', withInstance: true, signal })
     const full = responses.find(({ answer }) => answer.maxBytes !== null)
-    if (full)
-      throw new MapError(
-        'MAP_FULL',
-        `${shown(full.instance)} has reached its maxBytes of ${full.answer.maxBytes} in ${this.#ring.key}. Delete keys, shorten their TTLs, raise maxBytes, or add members`,
-      )
-    const survey = this.#surveyOf(responses, startMs, signal)
+    if (full) throw this.#fullError(full.instance, `has reached its maxBytes of ${full.answer.maxBytes}`)
+    const survey = await this.#surveyOf(key, responses, startMs, signal)
     const deadlineMs = deadlineOf(survey, ttlMs)
-    await this.#write(survey, { ...this.#nextVersion(key, survey), extension: 0, deadlineMs, value })
+    await this.#replace(survey, { ...this.#nextVersion(key, survey), extension: 0, deadlineMs, value })
   }
 
-  /** A key without a value gets no marker, so deletions never need more space. */
+  /** A key that cannot have a value gets no marker, so that deleting unknown keys fills no memory. */
   async delete(key: string, signal?: AbortSignal): Promise<void> {
     const found = await this.#find(key, signal)
-    if (found.entry?.value) await this.#write(found, markerOf(this.#nextVersion(key, found)))
+    const mayHaveValue = found.entry?.value || this.#doubtful.has(key) || this.#doubtful.size >= MAX_DOUBTFUL_KEYS
+    if (mayHaveValue) await this.#replace(found, markerOf(this.#nextVersion(key, found)))
     else await this.#writeBack(found) // mutant: map-delete-repairs
   }
 
@@ -100,18 +107,59 @@ export class Register {
     let entry: Entry | null = null
     for (const { answer } of responses) if (isNewer(answer.entry, entry)) entry = answer.entry
     const isAgreed = responses.every(({ answer }) => !isNewer(entry, answer.entry))
-    return { ...this.#surveyOf(responses, startMs, signal), entry, isAgreed }
+    return { ...(await this.#surveyOf(key, responses, startMs, signal)), entry, isAgreed }
   }
 
-  #surveyOf(responses: readonly ReplicaResponse<Clocks>[], startMs: number, signal: AbortSignal | undefined): Survey {
+  async #surveyOf(
+    key: string,
+    responses: readonly ReplicaResponse<Clocks>[],
+    startMs: number,
+    signal: AbortSignal | undefined,
+  ): Promise<Survey> {
+    const counter = Math.max(...responses.map(({ answer }) => answer.counter))
+    const time = this.#timeOf(responses)
+    const isDisputed = time.latestMs - time.earliestMs > MAX_CLOCK_DIFFERENCE_MS + this.#system.now() - startMs
+    return { ...(isDisputed ? await this.#askAllClocks(key, time) : time), startMs, signal, counter }
+  }
+
+  #timeOf(responses: readonly ReplicaResponse<Clocks>[]): ClusterTime {
     const clocks = responses.map(({ answer }) => answer.wallMs)
     if (responses.every(({ instance }) => instance !== this.#ring.instance.id)) clocks.push(this.#system.wallNow())
-    const counter = Math.max(...responses.map(({ answer }) => answer.counter))
-    return { ...clusterTime(clocks), startMs, signal, counter }
+    return clusterTime(clocks)
+  }
+
+  /** Resolves with `known` unless all replicas respond soon. */
+  #askAllClocks(key: string, known: ClusterTime): Promise<ClusterTime> {
+    const options = { op: 'read', withInstance: true, everyReplica: true, timeoutMs: THIRD_CLOCK_MS } as const
+    return this.#prepare.quorum(key, { key, valueBytes: 0 }, options).then(
+      (responses) => this.#timeOf(responses),
+      () => known,
+    )
   }
 
   #nextVersion(key: string, { counter }: Survey): Version {
-    return { key, counter: counter + 1, nonce: Math.floor(this.#system.random() * Number.MAX_SAFE_INTEGER) }
+    this.#counter = Math.max(this.#counter, counter) + 1
+    return { key, counter: this.#counter, nonce: Math.floor(this.#system.random() * Number.MAX_SAFE_INTEGER) }
+  }
+
+  /** Writes a new version. */
+  async #replace(survey: Survey, entry: Entry): Promise<void> {
+    const doubtful = this.#doubtful
+    try {
+      await this.#write(survey, entry)
+      if (doubtful.size < MAX_DOUBTFUL_KEYS) doubtful.delete(entry.key)
+    } catch (error) {
+      if (entry.value !== null && doubtful.size < MAX_DOUBTFUL_KEYS) doubtful.add(entry.key)
+      // Concurrent writes have all found the same free space.
+      const full = (error as RingError).failures?.find((each) => codeOf(Object(each.error).cause) === 'MAP_FULL')
+      throw full ? this.#fullError(full.instance, 'was filled by concurrent writes', { cause: error }) : error
+    }
+  }
+
+  #fullError(member: string, what: string, options?: ErrorOptions): MapError {
+    const remedy = 'Delete keys, shorten their TTLs, raise maxBytes, or add members'
+    const markers = 'Deleted keys take space for two more minutes, and while a member that had them is stopped'
+    return new MapError('MAP_FULL', `${shown(member)} ${what} in ${this.#ring.key}. ${remedy}. ${markers}`, options)
   }
 
   /**

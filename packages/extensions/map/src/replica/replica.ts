@@ -12,6 +12,9 @@ import type { MapSystem } from '../system.ts'
  * a member that leaves just because it is full.
  */
 const HARD_LIMIT_FACTOR = 2
+/** A replica is also full when its pages take this much more than `maxBytes`, as a factor and as a constant. */
+const PAGES_FACTOR = 1.25
+const SPARE_PAGE_BYTES = 1024 * 1024
 
 export class Replica {
   readonly table: Table
@@ -42,7 +45,9 @@ export class Replica {
   prepare(key: string, valueBytes: number): Clocks & { maxBytes: number | null } {
     const { table, maxBytes } = this
     const size = sizeOf(key, valueBytes)
-    const excess = table.totals.bytes + size - maxBytes
+    const { bytes } = table.totals
+    const pageExcess = 2 * bytes < maxBytes ? 0 : table.pageBytes + size - PAGES_FACTOR * maxBytes - SPARE_PAGE_BYTES
+    const excess = Math.max(bytes + size - maxBytes, pageExcess)
     const isFull = excess > 0 && table.sizeOf(key) < Math.min(size, excess)
     const counter = table.counter // mutant: map-counter-outlasts-markers
     return { counter, wallMs: this.#system.wallNow(), maxBytes: isFull ? maxBytes : null }

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import type { DatabaseSync } from 'node:sqlite'
 import { MapError } from '../errors.ts'
-import { createPrivateFile, openDatabase } from '../system.ts'
+import { createPrivateFile, isRealDataDir, openDatabase } from '../system.ts'
 
 /** The result of {@link sqliteFile}. */
 export interface MapStorage {
@@ -24,6 +24,11 @@ export function sqliteFile(...surplus: readonly never[]): MapStorage {
 function openFile(name: string, dataDir: string | undefined): DatabaseSync {
   if (dataDir === undefined)
     throw new MapError('CONFIG_INVALID', 'sqliteFile() needs a directory. Pass dataDir to createNode()')
+  if (!isRealDataDir(dataDir))
+    throw new MapError(
+      'CONFIG_INVALID',
+      'sqliteFile() needs a running node with a real disk. In a simulation, omit storage',
+    )
   // Names that differ only in case get different files on any file system.
   const path = join(dataDir, 'maps', `${name.replace(/[A-Z]/g, '+$&')}.sqlite`)
   createPrivateFile(path)

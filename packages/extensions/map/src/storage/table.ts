@@ -48,6 +48,8 @@ const SQL = {
   removeSettled: deleteWhere('settled_at <= ?'),
   removeRange: deleteWhere('hash BETWEEN ? AND ?'),
   totals: `SELECT count(length(value)), count(*) - count(length(value)), total(${SIZE}) FROM entries`,
+  pages:
+    'SELECT (page_count - freelist_count) * page_size FROM pragma_page_count, pragma_freelist_count, pragma_page_size',
   counter: 'SELECT counter FROM clock',
   saveCounter: 'INSERT OR REPLACE INTO clock VALUES (1, ?)',
 }
@@ -100,6 +102,11 @@ export class Table {
   /** Set while writes are not committed. */
   get committed(): Promise<void> | undefined {
     return this.#transactions.committed
+  }
+
+  /** The size of the pages in use. A row of over half a page has one to itself, so this can be twice `totals.bytes`. */
+  get pageBytes(): number {
+    return this.#row<[number]>('pages')![0]
   }
 
   get(key: string): Entry | null {

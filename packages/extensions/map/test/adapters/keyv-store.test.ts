@@ -71,3 +71,14 @@ it('serves cache-manager', async () => {
 it('rejects a map that was not awaited', () => {
   expect(() => keyvStore(Promise.resolve(map) as never)).toThrow(/keyvStore: .* await replicatedMap/)
 })
+
+it('refuses to clear a namespace of Keyv 5 whose keys it cannot tell', async () => {
+  const shared = keyvStore(map)
+  const [, posts] = ['users', 'posts'].map((namespace) => new Keyv5({ store: shared, namespace }))
+  await posts!.set('key', 1)
+  await expect(shared.clear()).rejects.toMatchObject({ code: 'CONFIG_INVALID' })
+  expect(await posts!.get('key')).toBe(1)
+  const unprefixed = keyvStore(map)
+  await new Keyv5({ store: unprefixed, useKeyPrefix: false }).set('key', 1)
+  await expect(unprefixed.clear()).rejects.toMatchObject({ code: 'CONFIG_INVALID' })
+})

@@ -21,6 +21,26 @@ describe('a replicated map', () => {
     expect(await finish(a.map.get('key'))).toBe('value')
   })
 
+  it.each([DAY_MS, -DAY_MS])('expires keys in time although one of three clocks is %i ms off', async (offsetMs) => {
+    const { a, b, c, finish, wait } = await startTrio()
+    b.host.jumpClock(offsetMs)
+    const calls = [a, b, c].flatMap(({ map }, at) => [0, 1, 2].map((each) => [map, `key-${at}-${each}`] as const))
+    for (const [map, key] of calls) await finish(map.set(key, 'value', { ttlMs: 10_000 }))
+    for (const [map, key] of calls) expect(await finish(map.get(key))).toBe('value')
+    await wait(11_000)
+    for (const [map, key] of calls) expect(await finish(map.get(key))).toBeUndefined()
+  })
+
+  it.each([undefined, 'later'])("lets no failed set undo its member's next write, of %s", async (later) => {
+    const { a, b, c, without } = await startTrio()
+    // A random number decides between equal counters, so one key could pass by chance.
+    for (const key of ['1', '2', '3', '4', '5', '6', '7', '8']) {
+      await expect(without([a, c], () => a.map.set(key, 'failed'), ['merge'])).rejects.toMatchObject(noQuorum)
+      await without([b], () => (later ? a.map.set(key, later) : a.map.delete(key)))
+      expect(await without([a], () => c.map.get(key))).toBe(later)
+    }
+  })
+
   it('returns no older value after a read has found a write that failed', async () => {
     const { a, b, c, finish, without } = await startTrio()
     await finish(a.map.set('key', 'old'))
