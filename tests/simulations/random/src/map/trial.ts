@@ -79,6 +79,8 @@ async function calmDown(scene: MapScene): Promise<void> {
   ledger.endAllowances()
   // A connection recovers only with its next retransmission, so the report of a cut may follow its end.
   if (hadBrokenLink) ledger.allow({ warnings: ['LINK_BROKEN'] })
+  // If another cut follows before the only peer has pinged it, a member concludes that nobody can reach it.
+  if (hadBrokenLink && scene.size === 2) ledger.allow({ warnings: ['MEMBER_UNREACHABLE'] })
   // A member may notice only later that its clock was corrected.
   if (history.hasHadWrongClock) ledger.allow({ warnings: CLOCK_WARNINGS })
   if (lossAllowedAtMs === undefined) return
