@@ -9,11 +9,14 @@ export interface Version {
   readonly nonce: number
 }
 
-export interface Entry extends Version {
+export interface Lifetime extends Version {
   /** The number of times that `expire` has changed the deadline of this version. */
   readonly extension: number
   /** Unix time in milliseconds. */
   readonly deadlineMs: number | null
+}
+
+export interface Entry extends Lifetime {
   /** The encoded value, or `null` in the marker of a key that was deleted or has expired. */
   readonly value: Uint8Array | null
 }

@@ -2,7 +2,7 @@
 import { defineRequest } from '@hearsay/messaging'
 import { defineRing, type RingDefinition } from '@hearsay/ring'
 import type { RequestDefinition } from '@hearsay/runtime/internal'
-import type { Entry, Version } from './entry.ts'
+import type { Entry, Lifetime, Version } from './entry.ts'
 
 /** Maximum time from the first request of a call to the last response, in milliseconds. */
 export const CALL_MS = 30_000
@@ -34,6 +34,8 @@ export interface Protocol {
   >
   /** Merges entries, and responds when they are durable. */
   readonly merge: RequestDefinition<readonly Entry[], void>
+  /** Returns the indexes of the entries that the replica has with another deadline. */
+  readonly inspect: RequestDefinition<readonly Lifetime[], Clocks & { readonly extended: readonly number[] }>
   /** Says that all replicas have these markers. */
   readonly settle: RequestDefinition<readonly Version[], void>
   /** Returns the next keys with a value or a marker, ordered by their hashes and then by their bytes. */
@@ -48,6 +50,7 @@ export function protocolOf(name: string): Protocol {
     read: request('read'),
     prepare: request('prepare'),
     merge: request('merge'),
+    inspect: request('inspect'),
     settle: request('settle'),
     list: request('list'),
   }

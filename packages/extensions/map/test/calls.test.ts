@@ -186,3 +186,13 @@ it('rejects with MAP_FULL in a burst, whose writes have all found free space', a
   const results = await run(Promise.allSettled(keysUpTo(40).map((key) => map.set(key, 'x'.repeat(1000)))))
   expect(new Set(results.map((result) => Object(result).reason?.code))).toEqual(new Set([undefined, 'MAP_FULL']))
 })
+
+it('ends expired keys with a few requests for each page, and not for each key', async () => {
+  const { cluster, members, maps, map, run } = await mapsOf(3)
+  await run(Promise.all(keysUpTo(600).map((key) => map.set(key, 'value', { ttlMs: 1000 }))))
+  const requestCount = () => members.reduce((sum, { node }) => sum + node.metrics().messaging.requestsSent, 0)
+  const before = requestCount()
+  await cluster.wait(50_000)
+  expect(maps.map((each) => each.metrics().entries)).toEqual([0, 0, 0])
+  expect(requestCount() - before).toBeLessThan(150)
+})

@@ -109,6 +109,7 @@ function serve(node: Node, protocol: Protocol, replica: Replica, sweeper: Sweepe
     node.rpc(protocol.read).handle((key) => replica.read(key)),
     node.rpc(protocol.prepare).handle(({ key, valueBytes }) => replica.prepare(key, valueBytes)),
     node.rpc(protocol.merge).handle((entries) => replica.merge(entries)),
+    node.rpc(protocol.inspect).handle((entries) => replica.inspect(entries)),
     node.rpc(protocol.settle).handle((markers) => sweeper.settled(markers)),
     node.rpc(protocol.list).handle(({ after }) => replica.table.keys(after, LIST_PAGE_KEYS)),
   ]

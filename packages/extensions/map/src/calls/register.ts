@@ -117,12 +117,13 @@ export class Register {
     signal: AbortSignal | undefined,
   ): Promise<Survey> {
     const counter = Math.max(...responses.map(({ answer }) => answer.counter))
-    const time = this.#timeOf(responses)
+    const time = this.timeOf(responses)
     const isDisputed = time.latestMs - time.earliestMs > MAX_CLOCK_DIFFERENCE_MS + this.#system.now() - startMs
     return { ...(isDisputed ? await this.#askAllClocks(key, time) : time), startMs, signal, counter }
   }
 
-  #timeOf(responses: readonly ReplicaResponse<Clocks>[]): ClusterTime {
+  /** Returns the time by the clocks of the responses, and by this member's. */
+  timeOf(responses: readonly ReplicaResponse<Clocks>[]): ClusterTime {
     const clocks = responses.map(({ answer }) => answer.wallMs)
     if (responses.every(({ instance }) => instance !== this.#ring.instance.id)) clocks.push(this.#system.wallNow())
     return clusterTime(clocks)
@@ -132,7 +133,7 @@ export class Register {
   #askAllClocks(key: string, known: ClusterTime): Promise<ClusterTime> {
     const options = { op: 'read', withInstance: true, everyReplica: true, timeoutMs: THIRD_CLOCK_MS } as const
     return this.#prepare.quorum(key, { key, valueBytes: 0 }, options).then(
-      (responses) => this.#timeOf(responses),
+      (responses) => this.timeOf(responses),
       () => known,
     )
   }

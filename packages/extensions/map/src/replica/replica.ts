@@ -1,7 +1,7 @@
 /** One member's part of a map: its responses to calls, and its hooks for the ring. */
 import type { Handover, KeyRanges } from '@hearsay/ring'
 import { pause } from '@hearsay/runtime/internal'
-import { type Entry, isNewer, sizeOf } from '../entry.ts'
+import { type Entry, isNewer, type Lifetime, sizeOf } from '../entry.ts'
 import { MapError } from '../errors.ts'
 import { type Clocks, EXPIRY_GRACE_MS, type Item } from '../protocol.ts'
 import { PAGE_ROWS, sizeOfEntry, type Table } from '../storage/table.ts'
@@ -51,6 +51,12 @@ export class Replica {
     const isFull = excess > 0 && table.sizeOf(key) < Math.min(size, excess)
     const counter = table.counter // mutant: map-counter-outlasts-markers
     return { counter, wallMs: this.#system.wallNow(), maxBytes: isFull ? maxBytes : null }
+  }
+
+  inspect(entries: readonly Lifetime[]): Clocks & { extended: number[] } {
+    const { table } = this
+    const extended = entries.flatMap((entry, at) => (table.hasOtherDeadline(entry) ? at : []))
+    return { counter: table.counter, wallMs: this.#system.wallNow(), extended }
   }
 
   /** Resolves when the items are durable. */

@@ -6,7 +6,7 @@ import type { ReplicaRpc, Ring } from '@hearsay/ring'
 import { pause } from '@hearsay/runtime/internal'
 import type { Register } from '../calls/register.ts'
 import { markerOf, type Version } from '../entry.ts'
-import { MARKER_DELAY_MS, type Protocol } from '../protocol.ts'
+import { EXPIRY_GRACE_MS, MARKER_DELAY_MS, type Protocol } from '../protocol.ts'
 import { type Due, PAGE_ROWS, type Table } from '../storage/table.ts'
 import type { MapSystem } from '../system.ts'
 
@@ -24,6 +24,7 @@ export class Sweeper {
   readonly #register: Register
   readonly #system: MapSystem
   readonly #merge: ReplicaRpc<Protocol['merge']>
+  readonly #inspect: ReplicaRpc<Protocol['inspect']>
   readonly #settle: ReplicaRpc<Protocol['settle']>
   readonly #stopped = new AbortController()
   /** The delay is counted in ticks, so that a process that was paused first handles the requests that waited for it. */
@@ -35,6 +36,7 @@ export class Sweeper {
     this.#register = register
     this.#system = system
     this.#merge = ring.rpc(protocol.merge)
+    this.#inspect = ring.rpc(protocol.inspect)
     this.#settle = ring.rpc(protocol.settle)
   }
 
@@ -77,8 +79,12 @@ export class Sweeper {
     for (let goesOn = true; goesOn && !signal.aborted; await pause(this.#system, 0, signal, false)) {
       const wallMs = Math.floor(this.#system.wallNow())
       const due = this.#table.due(wallMs)
-      let hasSucceeded = false
-      const tasks = this.#tasksOf(due).values()
+      const ended = await this.#endTogether(due.filter(({ isMarker }) => !isMarker)).catch(() => new Set())
+      let hasSucceeded = ended.size > 0
+      // The member's own replica may have failed to store their markers.
+      for (const row of signal.aborted ? [] : due)
+        if (ended.has(row)) this.#table.postpone(row, wallMs, wallMs + TICK_MS)
+      const tasks = this.#tasksOf(due.filter((row) => !ended.has(row))).values()
       const work = async (): Promise<void> => {
         for (const rows of tasks) {
           const waitMs = await this.#sweep(rows).catch(() => undefined)
@@ -91,6 +97,20 @@ export class Sweeper {
       await Promise.all(Array.from({ length: Math.min(MAX_CALLS, due.length) }, work))
       goesOn = hasSucceeded && due.length === PAGE_ROWS
     }
+  }
+
+  /**
+   * Replaces expired entries with markers in two requests, since a call for each would not keep up with the writes.
+   * Resolves with those, and leaves out the ones about which the replicas or their clocks disagree.
+   */
+  async #endTogether(rows: readonly Due[]): Promise<ReadonlySet<unknown>> {
+    if (rows.length === 0) return new Set()
+    const responses = await this.#inspect.all(rows, { withInstance: true })
+    const extended = new Set(responses.flatMap(({ answer }) => answer.extended)) // mutant: map-inspects-quorum
+    const endedByMs = this.#register.timeOf(responses).earliestMs - EXPIRY_GRACE_MS
+    const ended = rows.filter(({ deadlineMs }, at) => !extended.has(at) && deadlineMs! <= endedByMs)
+    if (ended.length > 0) await this.#merge.batch(ended.map(markerOf), { key: keyOf })
+    return new Set(ended)
   }
 
   /** Markers with the same replicas share their requests, so that a stopped member holds up only its own. */

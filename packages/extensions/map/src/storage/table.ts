@@ -1,7 +1,7 @@
 /** The entries of one replica. */
 import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite'
 import { fnv1a32, type KeyRange } from '@hearsay/ring'
-import { ENTRY_OVERHEAD_BYTES, type Entry, sizeOf, type Version } from '../entry.ts'
+import { ENTRY_OVERHEAD_BYTES, type Entry, type Lifetime, sizeOf, type Version } from '../entry.ts'
 import type { MapSystem } from '../system.ts'
 import { prepareSchema } from './schema.ts'
 import { Transactions } from './transactions.ts'
@@ -18,7 +18,7 @@ export interface Totals {
 }
 
 /** A row that the sweeper has to look at. */
-export interface Due extends Version {
+export interface Due extends Lifetime {
   readonly isMarker: 0 | 1
 }
 
@@ -36,12 +36,13 @@ const deleteWhere = (condition: string): string =>
 const SQL = {
   get: `SELECT ${ENTRY} FROM entries WHERE ${ROW}`,
   size: `SELECT ${SIZE} FROM entries WHERE ${ROW}`,
+  deadline: `SELECT deadline_ms FROM entries WHERE ${VERSION} AND value IS NOT NULL`,
   put: `INSERT INTO entries (hash, ${ENTRY}, due_ms) VALUES (?, ?, ?, ?, ?, ?, ?, ?)
     ON CONFLICT DO UPDATE SET counter = excluded.counter, nonce = excluded.nonce, extension = excluded.extension,
       deadline_ms = excluded.deadline_ms, value = excluded.value, due_ms = excluded.due_ms, settled_at = NULL`,
   scan: `SELECT ${ENTRY} FROM entries WHERE (hash, key) > (?, ?) AND hash <= ? ORDER BY hash, key LIMIT ${PAGE_ROWS}`,
   keys: 'SELECT key FROM entries WHERE (hash, key) > (?, ?) ORDER BY hash, key LIMIT ?', // mutant: map-lists-markers
-  due: `SELECT key, counter, nonce, value IS NULL FROM entries WHERE due_ms <= ? ORDER BY due_ms LIMIT ${PAGE_ROWS}`,
+  due: `SELECT key, counter, nonce, extension, deadline_ms, value IS NULL FROM entries WHERE due_ms <= ? ORDER BY due_ms LIMIT ${PAGE_ROWS}`,
   postpone: `UPDATE entries SET due_ms = ? WHERE ${VERSION} AND due_ms <= ?`,
   settle: `UPDATE entries SET due_ms = NULL, settled_at = ? WHERE ${VERSION} AND value IS NULL AND settled_at IS NULL`,
   hasSettled: 'SELECT 1 FROM entries WHERE settled_at <= ? LIMIT 1',
@@ -118,6 +119,12 @@ export class Table {
     return this.#row<[number]>('size', fnv1a32(key), key)?.[0] ?? 0
   }
 
+  /** Whether the table has this version with another deadline. */
+  hasOtherDeadline({ key, counter, nonce, deadlineMs }: Lifetime): boolean {
+    const row = this.#row<[number | null]>('deadline', ...positionOf(key), counter, nonce)
+    return row !== undefined && row[0] !== deadlineMs
+  }
+
   /** Replaces `old`, which is the key's entry. The sweeper looks at the new one from `dueMs` on. */
   put(entry: Entry, old: Entry | null, dueMs: number | null): void {
     const { key, counter, nonce, extension, deadlineMs, value } = entry
@@ -155,8 +162,15 @@ export class Table {
   }
 
   due(wallMs: number): Due[] {
-    const rows = this.#rows<[string, number, number, 0 | 1]>('due', wallMs)
-    return rows.map(([key, counter, nonce, isMarker]) => ({ key, counter, nonce, isMarker }))
+    const rows = this.#rows<[string, number, number, number, number | null, 0 | 1]>('due', wallMs)
+    return rows.map(([key, counter, nonce, extension, deadlineMs, isMarker]) => ({
+      key,
+      counter,
+      nonce,
+      extension,
+      deadlineMs,
+      isMarker,
+    }))
   }
 
   /** Has no effect if the row is no longer due at `wallMs`. */

@@ -161,6 +161,14 @@ export const mapRuleMutants: readonly TestedMutant[] = [
     title: 'keeps a key whose extension one replica has missed',
   },
   {
+    name: 'extensions not inspected',
+    wrong: 'a replica ends a page of keys although another has extended one',
+    at: 'map-inspects-quorum',
+    change: code('new Set()'),
+    file: CALLS,
+    title: 'keeps a key whose extension one replica has missed',
+  },
+  {
     name: 'marker settled by a quorum',
     wrong: 'a marker is removed although a replica lacks it',
     at: 'map-all-confirm',

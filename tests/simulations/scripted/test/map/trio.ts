@@ -8,7 +8,7 @@ import { warningLogger } from '@hearsay/test-kit/simulation/loggers.ts'
 import { MapFile } from '@hearsay/test-kit/simulation/map-file.ts'
 import { Simulation } from '@hearsay/test-kit/simulation/simulation.ts'
 
-type Verb = 'read' | 'prepare' | 'merge' | 'list'
+type Verb = 'read' | 'prepare' | 'merge' | 'inspect' | 'list'
 
 const NAME = 'sessions'
 const protocol = protocolOf(NAME)
@@ -59,7 +59,7 @@ export class Member {
   }
 
   #intercept(): void {
-    for (const verb of ['read', 'prepare', 'merge', 'list'] as const) {
+    for (const verb of ['read', 'prepare', 'merge', 'inspect', 'list'] as const) {
       const rpc = this.node.rpc.bind(this.node) as unknown as (definition: { name: string }) => {
         handle(handler: (body: never) => unknown): unknown
       }
@@ -84,7 +84,7 @@ export async function startTrio() {
 
   /** Makes a call while some members refuse its requests, so that the others are its quorum. */
   async function without<T>(members: readonly Member[], call: () => Promise<T>, verbs?: readonly Verb[]): Promise<T> {
-    for (const member of members) member.refused = verbs ?? ['read', 'prepare', 'merge', 'list']
+    for (const member of members) member.refused = verbs ?? ['read', 'prepare', 'merge', 'inspect', 'list']
     try {
       return await finish(call())
     } finally {
