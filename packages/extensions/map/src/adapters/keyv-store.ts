@@ -28,14 +28,14 @@ export interface KeyvStore {
 export function keyvStore(map: ReplicatedMap): KeyvStore {
   const values = new UnrestrictedKeys(map, 'keyvStore')
   let namespace: string | undefined
-  /** Set if Keyv 5 has shown that `namespace` does not select the keys of the instance that calls `clear`. */
+  /** Set if Keyv 5 has stored a key outside `namespace`, which then does not say whose keys `clear` is to delete. */
   let isAmbiguous = false
   const store: KeyvStore = {
     get namespace(): string {
       return namespace!
     },
     set namespace(value) {
-      isAmbiguous ||= namespace !== undefined && value !== namespace
+      isAmbiguous &&= value === namespace
       namespace = value
     },
     get: async (key) => values.get(key),

@@ -13,7 +13,9 @@ import { type ClusterTime, clusterTime } from './cluster-time.ts'
 /** The difference between the only two clocks of a call from which it asks for a third, and how long it waits for that. */
 const MAX_CLOCK_DIFFERENCE_MS = 1000
 const THIRD_CLOCK_MS = 150
-/** Maximum number of keys that are remembered for a write with an unknown outcome. Beyond it, every key may have one. */
+/** How long calls do without a third clock after that wait has failed, so that a stopped replica does not delay them. */
+const THIRD_CLOCK_PAUSE_MS = 10_000
+/** Maximum number of keys that are remembered for a write with an unknown outcome. The oldest go first. */
 const MAX_DOUBTFUL_KEYS = 4096
 
 /** What a call has learned from a quorum. */
@@ -51,6 +53,7 @@ export class Register {
   #counter = 0
   /** The keys whose latest `set` by this member has failed, and may still take effect. */
   readonly #doubtful = new Set<string>()
+  #mayAskAllAtMs = Number.NEGATIVE_INFINITY
 
   constructor(ring: Ring, protocol: Protocol, system: MapSystem) {
     this.#ring = ring
@@ -80,8 +83,8 @@ export class Register {
   /** A key that cannot have a value gets no marker, so that deleting unknown keys fills no memory. */
   async delete(key: string, signal?: AbortSignal): Promise<void> {
     const found = await this.#find(key, signal)
-    const mayHaveValue = found.entry?.value || this.#doubtful.has(key) || this.#doubtful.size >= MAX_DOUBTFUL_KEYS
-    if (mayHaveValue) await this.#replace(found, markerOf(this.#nextVersion(key, found)))
+    if (found.entry?.value || this.#doubtful.has(key))
+      await this.#replace(found, markerOf(this.#nextVersion(key, found)))
     else await this.#writeBack(found) // mutant: map-delete-repairs
   }
 
@@ -119,7 +122,12 @@ export class Register {
     const counter = Math.max(...responses.map(({ answer }) => answer.counter))
     const time = this.timeOf(responses)
     const isDisputed = time.latestMs - time.earliestMs > MAX_CLOCK_DIFFERENCE_MS + this.#system.now() - startMs
-    return { ...(isDisputed ? await this.#askAllClocks(key, time) : time), startMs, signal, counter }
+    return {
+      ...(isDisputed && startMs >= this.#mayAskAllAtMs ? await this.#askAllClocks(key, time) : time),
+      startMs,
+      signal,
+      counter,
+    }
   }
 
   /** Returns the time by the clocks of the responses, and by this member's. */
@@ -134,7 +142,10 @@ export class Register {
     const options = { op: 'read', withInstance: true, everyReplica: true, timeoutMs: THIRD_CLOCK_MS } as const
     return this.#prepare.quorum(key, { key, valueBytes: 0 }, options).then(
       (responses) => this.timeOf(responses),
-      () => known,
+      () => {
+        this.#mayAskAllAtMs = this.#system.now() + THIRD_CLOCK_PAUSE_MS
+        return known
+      },
     )
   }
 
@@ -148,9 +159,10 @@ export class Register {
     const doubtful = this.#doubtful
     try {
       await this.#write(survey, entry)
-      if (doubtful.size < MAX_DOUBTFUL_KEYS) doubtful.delete(entry.key)
+      doubtful.delete(entry.key)
     } catch (error) {
-      if (entry.value !== null && doubtful.size < MAX_DOUBTFUL_KEYS) doubtful.add(entry.key)
+      if (entry.value !== null) doubtful.add(entry.key)
+      if (doubtful.size > MAX_DOUBTFUL_KEYS) doubtful.delete(doubtful.values().next().value!)
       // Concurrent writes have all found the same free space.
       const full = (error as RingError).failures?.find((each) => codeOf(Object(each.error).cause) === 'MAP_FULL')
       throw full ? this.#fullError(full.instance, 'was filled by concurrent writes', { cause: error }) : error

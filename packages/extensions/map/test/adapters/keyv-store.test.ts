@@ -74,11 +74,20 @@ it('rejects a map that was not awaited', () => {
 
 it('refuses to clear a namespace of Keyv 5 whose keys it cannot tell', async () => {
   const shared = keyvStore(map)
-  const [, posts] = ['users', 'posts'].map((namespace) => new Keyv5({ store: shared, namespace }))
+  const [users, posts] = ['users', 'posts'].map((namespace) => new Keyv5({ store: shared, namespace }))
+  await users!.set('key', 1)
   await posts!.set('key', 1)
   await expect(shared.clear()).rejects.toMatchObject({ code: 'CONFIG_INVALID' })
   expect(await posts!.get('key')).toBe(1)
   const unprefixed = keyvStore(map)
   await new Keyv5({ store: unprefixed, useKeyPrefix: false }).set('key', 1)
   await expect(unprefixed.clear()).rejects.toMatchObject({ code: 'CONFIG_INVALID' })
+})
+
+it('clears the namespace that Keyv 5 was given after its creation', async () => {
+  const keyv = new Keyv5({ store: keyvStore(map) })
+  keyv.namespace = 'renamed'
+  await keyv.set('key', 1)
+  await keyv.clear()
+  expect(await keyv.get('key')).toBeUndefined()
 })
