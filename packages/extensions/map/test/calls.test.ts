@@ -69,7 +69,7 @@ it.each([1, 4])('frees the memory of deleted and expired keys with %i members', 
   await run(Promise.all(keysUpTo(40).map((key, at) => map.set(key, 'value', at % 2 ? { ttlMs: 1000 } : {}))))
   await run(Promise.all(keysUpTo(40).map((key, at) => at % 2 === 0 && map.delete(key))))
   expect(map.metrics().markers).toBeGreaterThan(0)
-  await cluster.wait(190_000)
+  await cluster.wait(200_000)
   for (const each of maps) expect(each.metrics()).toMatchObject({ entries: 0, markers: 0, bytes: 0 })
 })
 

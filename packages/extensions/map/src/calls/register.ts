@@ -40,7 +40,7 @@ const liveValueOf = (found: Found): Uint8Array | undefined =>
 
 function deadlineOf({ latestMs }: Survey, ttlMs: number): number | null {
   const deadlineMs = Math.ceil(latestMs + ttlMs)
-  return Number.isSafeInteger(deadlineMs + EXPIRY_GRACE_MS) ? deadlineMs : null
+  return Number.isSafeInteger(2 * deadlineMs) ? deadlineMs : null
 }
 
 export class Register {

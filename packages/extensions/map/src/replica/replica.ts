@@ -16,6 +16,9 @@ const HARD_LIMIT_FACTOR = 2
 const PAGES_FACTOR = 1.25
 const SPARE_PAGE_BYTES = 1024 * 1024
 
+/** Each replica delays the sweep of a row by a random part of this, so that they divide a backlog instead of repeating it. */
+const SWEEP_SPREAD_MS = 5000
+
 export class Replica {
   readonly table: Table
   readonly maxBytes: number
@@ -80,7 +83,8 @@ export class Replica {
         `this member has ${HARD_LIMIT_FACTOR} times its maxBytes of ${this.maxBytes}. Raise it, delete keys, or add members`,
       )
     const expiryMs = entry.deadlineMs === null ? null : entry.deadlineMs + EXPIRY_GRACE_MS
-    table.put(entry, old, entry.value === null ? Math.floor(this.#system.wallNow()) : expiryMs)
+    const dueMs = entry.value === null ? this.#system.wallNow() : expiryMs
+    table.put(entry, old, dueMs === null ? null : Math.floor(dueMs + SWEEP_SPREAD_MS * this.#system.random()))
   }
 
   /** The counter stands for the markers that are gone: later writes must outrank those that other replicas still have. */

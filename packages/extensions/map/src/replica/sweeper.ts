@@ -15,6 +15,12 @@ const TICK_MS = 5000
 const RETRY_MS = 30_000
 /** Maximum number of calls that a sweep runs at a time. */
 const MAX_CALLS = 32
+/**
+ * A sweep whose rows are overdue by this long takes larger pages. On a member that is overloaded, every request is slow,
+ * so it has to end more keys with each than all running calls can write.
+ */
+const BACKLOG_MS = 3 * TICK_MS
+const BACKLOG_PAGE_ROWS = 8 * PAGE_ROWS
 
 const keyOf = ({ key }: Version): string => key
 
@@ -78,7 +84,8 @@ export class Sweeper {
     const { signal } = this.#stopped
     for (let goesOn = true; goesOn && !signal.aborted; await pause(this.#system, 0, signal, false)) {
       const wallMs = Math.floor(this.#system.wallNow())
-      const due = this.#table.due(wallMs)
+      const limit = this.#table.due(wallMs - BACKLOG_MS, 1).length > 0 ? BACKLOG_PAGE_ROWS : PAGE_ROWS
+      const due = this.#table.due(wallMs, limit)
       const ended = await this.#endTogether(due.filter(({ isMarker }) => !isMarker)).catch(() => new Set())
       let hasSucceeded = ended.size > 0
       // The member's own replica may have failed to store their markers.
@@ -95,7 +102,7 @@ export class Sweeper {
         }
       }
       await Promise.all(Array.from({ length: Math.min(MAX_CALLS, due.length) }, work))
-      goesOn = hasSucceeded && due.length === PAGE_ROWS
+      goesOn = hasSucceeded && due.length === limit
     }
   }
 

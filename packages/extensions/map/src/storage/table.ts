@@ -42,7 +42,7 @@ const SQL = {
       deadline_ms = excluded.deadline_ms, value = excluded.value, due_ms = excluded.due_ms, settled_at = NULL`,
   scan: `SELECT ${ENTRY} FROM entries WHERE (hash, key) > (?, ?) AND hash <= ? ORDER BY hash, key LIMIT ${PAGE_ROWS}`,
   keys: 'SELECT key FROM entries WHERE (hash, key) > (?, ?) ORDER BY hash, key LIMIT ?', // mutant: map-lists-markers
-  due: `SELECT key, counter, nonce, extension, deadline_ms, value IS NULL FROM entries WHERE due_ms <= ? ORDER BY due_ms LIMIT ${PAGE_ROWS}`,
+  due: `SELECT key, counter, nonce, extension, deadline_ms, value IS NULL FROM entries WHERE due_ms <= ? ORDER BY due_ms LIMIT ?`,
   postpone: `UPDATE entries SET due_ms = ? WHERE ${VERSION} AND due_ms <= ?`,
   settle: `UPDATE entries SET due_ms = NULL, settled_at = ? WHERE ${VERSION} AND value IS NULL AND settled_at IS NULL`,
   hasSettled: 'SELECT 1 FROM entries WHERE settled_at <= ? LIMIT 1',
@@ -161,8 +161,8 @@ export class Table {
     return this.#rows<[string]>('keys', ...(after === null ? [0, ''] : positionOf(after)), limit).map(([key]) => key)
   }
 
-  due(wallMs: number): Due[] {
-    const rows = this.#rows<[string, number, number, number, number | null, 0 | 1]>('due', wallMs)
+  due(wallMs: number, limit: number): Due[] {
+    const rows = this.#rows<[string, number, number, number, number | null, 0 | 1]>('due', wallMs, limit)
     return rows.map(([key, counter, nonce, extension, deadlineMs, isMarker]) => ({
       key,
       counter,
