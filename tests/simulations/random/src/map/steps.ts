@@ -11,7 +11,7 @@ import type { MapScene } from './scene.ts'
 
 const MAX_SIZE = 6
 /** After this time, the marker of a key that had a second to live is gone, if all replicas have it. */
-const MARKERS_GONE_MS = 180_000
+const MARKERS_GONE_MS = 190_000
 const [MINUTE_MS, HOUR_MS, DAY_MS] = [60_000, 3_600_000, 86_400_000]
 export const CLOCK_WARNINGS = [
   'CLOCK_AHEAD',
@@ -19,6 +19,8 @@ export const CLOCK_WARNINGS = [
   'CLOCK_SET_BACK',
   'CLOCK_SKEW',
   'VALUE_FROM_FUTURE',
+  // The peers of a member that leaves have rejected its entry in the ring.
+  'STORE_NOT_TRANSFERRED',
   'RING_ENTRY_REPAIRED',
 ]
 

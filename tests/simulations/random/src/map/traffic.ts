@@ -23,6 +23,8 @@ interface Running {
 export class Traffic {
   /** The latest deadline, by a right clock, that a run can reach. */
   lastDeadlineMs = 0
+  /** The keys with a write that has failed, and may be on only some replicas until the daily repair. */
+  readonly doubtfulKeys = new Set<string>()
   readonly #scene: MapScene
   readonly #running = new Set<Running>()
   #lastValue = 0
@@ -186,6 +188,7 @@ export class Traffic {
     if ('error' in outcome) {
       for (const record of call.records) history.abandon(record)
       ledger.count('failed calls')
+      if (action.kind === 'set' || action.kind === 'expire') for (const key of keys) this.doubtfulKeys.add(key)
       const failure = `${text()} rejects: ${errorText(outcome.error)}`
       return mightFail || mayFail() ? scene.detail(() => failure) : journal.violate('no-failed-call', failure)
     }

@@ -101,6 +101,8 @@ async function checkAtRest(scene: MapScene): Promise<void> {
   const [entries, markers] = [total('entries'), total('markers')]
   const metrics = scene.serving.map(({ pod, map }) => `${pod.name} ${JSON.stringify(map!.metrics())}`)
   const live = await traffic.entries(scene.pick(scene.callers))
-  const isExact = markers === 0 && entries === live.length * scene.copiesOn()
+  const copies = scene.copiesOn()
+  const doubtfulCount = traffic.doubtfulKeys.size * (copies - 1)
+  const isExact = markers === 0 && Math.abs(entries - live.length * copies) <= doubtfulCount
   journal.require(isExact, 'at-rest', () => `the map has ${live.length} keys, but its members have ${metrics}`)
 }
