@@ -11,7 +11,10 @@ import { build } from 'esbuild'
 import { afterAll, expect, it, onTestFinished } from 'vitest'
 
 const page = readFileSync(join(import.meta.dirname, '../../../../docs/map.md'), 'utf8')
-const [server, withFile, ...untested] = Array.from(page.matchAll(/^```js\n(.*?)^```$/gms), ([, code]) => code!)
+const [server, migration, withFile, ...untested] = Array.from(
+  page.matchAll(/^```js\n(.*?)^```$/gms),
+  ([, code]) => code!,
+)
 const folder = mkdtempSync(join(tmpdir(), 'hearsay-map-page-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
@@ -54,6 +57,24 @@ it('a session starts on one process, and continues on a second after the first h
   expect(await one.stop()).toEqual([0, null])
   expect(await two.visit()).toBe('4 views\n')
   expect(await two.stop()).toEqual([0, null])
+})
+
+it('the copy from Redis keeps a session whose stored cookie is outdated', async () => {
+  // A stand-in for the client, with what connect-redis leaves after it has extended only the TTL.
+  const before = `import { replicatedMap, sessionStore } from '@hearsay/map'
+    import { createNode, memoryNetwork } from '@hearsay/node'
+    import session from 'express-session'
+    const redis = {
+      scanIterator: () => [['sess:id']],
+      get: async () => JSON.stringify({ cookie: { expires: new Date(0) }, user: 'guest-1' }),
+      pTTL: async () => 600_000,
+    }
+    const node = await createNode({ transport: memoryNetwork() })
+    const store = sessionStore(session, await replicatedMap(node, 'sessions'))\n`
+  const after = `console.log((await store.get('id'))?.user)
+    await node.leave()`
+  const program = await bundle('migration.mjs', before + migration + after)
+  expect(await promisify(execFile)(process.execPath, [program])).toEqual({ stdout: 'guest-1\n', stderr: '' })
 })
 
 it('a map in a file outlasts its only process', async () => {
