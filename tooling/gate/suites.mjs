@@ -49,8 +49,8 @@ const STORES_TEST = 'kv.test.ts'
 const storeFaults = { name: 'stores under network faults', run: `${networkFaults.run} ${STORES_TEST}` }
 const otherNetworkFaults = without(networkFaults, [STORES_TEST])
 const processes = { name: 'real processes', run: 'npx vitest run --root tests/programs/deployment' }
-/** The first uses both cores for minutes, which starves other suites. The second asserts a latency. */
-const LOAD_TESTS = ['replicated-store.test.ts', 'forwarding.nightly.test.ts']
+/** The first two use both cores, which starves other suites. The third asserts a latency. */
+const LOAD_TESTS = ['replicated-store.test.ts', 'sessions.test.ts', 'forwarding.nightly.test.ts']
 const loadTests = { name: 'real processes under load', run: [processes.run, ...LOAD_TESTS].join(' ') }
 const otherProcesses = without(processes, LOAD_TESTS)
 const databases = { name: 'real databases', run: 'npm run databases', shown: 40 }
