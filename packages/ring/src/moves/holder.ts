@@ -346,7 +346,8 @@ export class Holder implements Target {
 
   readonly #calls: Calls = {
     hello: async ({ from, generation, missed, asksWish }) => {
-      if (missed && this.seat) this.repair.add(KeyRanges.ofBounds(missed.bounds), missed.agoMs)
+      if (missed?.of !== undefined) this.link.missed.adopt(missed.of, KeyRanges.ofBounds(missed.bounds), missed.agoMs)
+      else if (missed && this.seat) this.repair.add(KeyRanges.ofBounds(missed.bounds), missed.agoMs)
       const known = new Map(this.record.generations)
       const before = known.get(from!) ?? 0
       if (from !== undefined && generation! > before) {

@@ -41,6 +41,31 @@ export class MissedWrites {
     else parts[Math.floor(token / PART_SIZE)] = 1
   }
 
+  /** Takes over the report of a member that is leaving. */
+  adopt(id: string, keys: KeyRanges, agoMs: number): void {
+    const { layout, placement, host } = this.#link
+    if (!placement?.seats.has(id)) return
+    const { parts } = this.#missesOf(id, layout, host.system.now() - agoMs)
+    for (const { start, end } of keys) parts.fill(1, Math.floor(start / PART_SIZE), Math.floor(end / PART_SIZE) + 1)
+  }
+
+  /** Sends the last reports. That to an instance which this member cannot reach goes to another, which passes it on. */
+  flush(): Promise<unknown>[] {
+    const link = this.#link
+    const relay = [...(link.placement?.seats.keys() ?? [])].find(
+      (id) => (link.routeTo(id) ?? link.host.name) !== link.host.name,
+    )
+    const unreached = relay === undefined ? [] : [...this.#unsent].filter(([id]) => link.routeTo(id) === undefined)
+    const relayed = unreached.map(([of, misses]) => link.hello(relay!, { missed: { ...this.#reportOf(misses), of } }))
+    return [...relayed, ...this.sendAll()]
+  }
+
+  #reportOf({ parts, lastAtMs }: Misses): { bounds: number[]; agoMs: number } {
+    const rangeAt = (at: number) => ({ start: at * PART_SIZE, end: (at + 1) * PART_SIZE - 1 })
+    const keys = new KeyRanges([...parts.keys()].filter((at) => parts[at]).map(rangeAt))
+    return { bounds: [...keys.bounds], agoMs: this.#link.host.system.now() - lastAtMs }
+  }
+
   close(): void {
     this.#isClosed = true
     this.#disarm?.()
@@ -74,9 +99,8 @@ export class MissedWrites {
 
   async #send(id: string, misses: Misses): Promise<void> {
     const link = this.#link
-    const rangeAt = (at: number) => ({ start: at * PART_SIZE, end: (at + 1) * PART_SIZE - 1 })
-    const keys = new KeyRanges([...misses.parts.keys()].filter((at) => misses.parts[at]).map(rangeAt))
-    const missed = { bounds: [...keys.bounds], agoMs: link.host.system.now() - misses.lastAtMs }
+    const missed = this.#reportOf(misses)
+    const keys = KeyRanges.ofBounds(missed.bounds)
     this.#inFlight.add(id)
     const isTold = (await link.hello(id, { missed })) !== undefined
     // A member that only calls learns of a removal by asking.

@@ -45,8 +45,11 @@ export interface InstanceCalls {
       readonly from?: string
       readonly generation?: number
       readonly asksWish?: boolean
-      /** The bounds of keys whose writes the instance has missed, and how long ago it missed the last one. */
-      readonly missed?: { readonly bounds: readonly number[]; readonly agoMs: number }
+      /**
+       * The bounds of keys whose writes the instance has missed, and how long ago it missed the last one. With `of`, that
+       * other instance has, and the receiver is to tell it.
+       */
+      readonly missed?: { readonly bounds: readonly number[]; readonly agoMs: number; readonly of?: string }
     },
     { readonly state: State; readonly generation: number; readonly isBehind?: boolean; readonly wish?: Wish | null },
   ]

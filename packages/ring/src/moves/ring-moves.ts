@@ -182,8 +182,8 @@ export class RingMoves {
     return this.#link.waits.problems()
   }
 
-  reportMisses(): Promise<void>[] {
-    return this.#link.missed.sendAll()
+  reportMisses(): Promise<unknown>[] {
+    return this.#link.missed.flush()
   }
 
   close(): void {

@@ -45,6 +45,7 @@ export const failedSeeds: readonly FailedSeeds[] = [
   { command: 'orchestrated --seed SEED', seeds: [1780], reason: 'the move of a killed driver was never aborted' },
   { command: 'orchestrated --seed SEED', seeds: [1793], reason: 'a member warned of an address that DNS had dropped' },
   { command: 'map --seed SEED', seeds: [207], reason: 'a restarted container was ready before its peers found it' },
+  { command: 'orchestrated --seed SEED', seeds: [1719], reason: 'a caller left with a miss that it could not report' },
   { command: outages('one-fault'), seeds: [189, 224], reason: 'healthy members declared each other dead' },
   { command: outages('one-fault'), seeds: [7, 10], reason: 'a sender whose proxy had stopped lost messages silently' },
   { command: outages('one-fault'), seeds: [14, 18], reason: 'a node joined itself through a load balancer' },
