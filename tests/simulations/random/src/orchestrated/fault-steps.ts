@@ -294,7 +294,9 @@ export const faultSteps = {
       // Its volume is still in the ring, so the operator brings it back.
       if (scene.case.isOnDisk && leaver.hasFailedToLeave) controller.scale(size)
       await settle(scene)
-      await checkCatchUp(scene, isMajority ? MAJORITY_WAIT_MS : 0)
+      // A pod that is killed so soon after its start may not have seen itself in DNS. Its entry then has to expire.
+      const isLate = isMajority || (leaver.needsHungHook && leaver.hasFailedToLeave)
+      await checkCatchUp(scene, isLate ? MAJORITY_WAIT_MS : 0)
     },
   },
   'add hooks': {
