@@ -50,4 +50,5 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'failing-source-is-replaced' },
   { changeset: 'leave-outlasts-drop' },
   { changeset: 'ended-instances-are-given-up' },
+  { changeset: 'restarts-wait-for-dns' },
 ]
