@@ -6,7 +6,7 @@ import { appendFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { DskitPeer } from '@hearsay/test-kit/go/dskit-peer.ts'
 import { waitFor } from '@hearsay/test-kit/processes/wait-for.ts'
-import { nightlyOnly } from '@hearsay/vitest-config/runs'
+import { isFull, nightlyOnly } from '@hearsay/vitest-config/runs'
 import { expect, it } from 'vitest'
 import { Deployment, Ledger } from '../src/ingesters-example.ts'
 
@@ -101,7 +101,9 @@ it('applies limits on every distributor, keeps them and the samples when all mem
 
   const setLimits = async (tenant: string) =>
     (await deployment.request('distributor-2', 'PUT', `/limits?tenant=${tenant}`, {})).status
-  for (let count = 1; count < 1000; count++) expect(await setLimits(`tenant-${count}`)).toBe(200)
-  expect([await setLimits('one-too-many'), await setLimits('small')]).toEqual([409, 200])
+  if (isFull) {
+    for (let count = 1; count < 1000; count++) expect(await setLimits(`tenant-${count}`)).toBe(200)
+    expect([await setLimits('one-too-many'), await setLimits('small')]).toEqual([409, 200])
+  }
   await expect(deployment.start(['distributor-3'], newKey())).rejects.toThrow('most seeds answered with another key')
 })
