@@ -53,7 +53,7 @@ describe('a marker', () => {
     await finish(c.start())
     await wait(MARKERS_GONE_MS / 2)
     expect([a, b, c].map(({ map }) => map.metrics().markers)).toEqual([0, 0, 1])
-    await without([c], () => a.map.set('key', 'new'))
+    await without([c], () => b.map.set('key', 'new'))
     expect(await without([a], () => b.map.get('key'))).toBe('new')
   })
 })
