@@ -2,6 +2,7 @@
 // Method: members on loopback or a memory network. A TCP proxy in front of each member records its connections.
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
+import * as http from 'node:http'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { buffer, text } from 'node:stream/consumers'
@@ -62,6 +63,34 @@ describe.each<[string, () => NodeOptions]>([
     await a.close()
     await expect(text(near)).rejects.toMatchObject({ code: 'CONNECTION_LOST' })
   })
+})
+
+it('carries node:http under a keep-alive Agent, with the timeouts of both sides', async () => {
+  const node = await start({ transport: memoryNetwork() })
+  const server = http.createServer((req, res) => {
+    req.socket.setNoDelay(true).setKeepAlive(true)
+    if (req.url === '/slow') res.setTimeout(1, () => res.end('timed out'))
+    else if (req.url !== '/silent') res.end('hello')
+  })
+  let streams = 0
+  node.stream(echo).handle((duplex) => {
+    streams++
+    server.emit('connection', duplex)
+  })
+  const agent = new http.Agent({ keepAlive: true, maxSockets: 1 })
+  agent.createConnection = (_, done) => {
+    const opening = node.stream(echo).open(node.name)
+    void opening.then((duplex) => done!(null, duplex))
+    return undefined
+  }
+  const get = async (path: string) => text((await once(http.get({ agent, path }), 'response'))[0])
+  expect([await get('/'), await get('/slow'), await get('/'), streams]).toEqual(['hello', 'timed out', 'hello', 1])
+  const silent = http.get({ agent, path: '/silent' }).on('error', () => {})
+  silent.setNoDelay(true)
+  silent.setSocketKeepAlive(true)
+  await once(silent.setTimeout(1), 'timeout')
+  agent.destroy()
+  await soon(() => expect(node.metrics().messaging.openStreams).toBe(0))
 })
 
 /** One direction of a connection. */

@@ -2,13 +2,13 @@
  * One end of a stream. `end` is emitted only after the peer's authenticated end, and `finish` only when the peer has
  * received every byte, so a stream that is cut never looks complete.
  */
-import { Duplex } from 'node:stream'
 import { detached } from '@hearsay/runtime/internal'
 import { MessagingError } from '../errors.ts'
 import type { MessagingSystem } from '../system.ts'
 import { RecordType } from '../wire/stream-records.ts'
 import { type Channel, readCount } from './channel.ts'
 import { closeError, closeReason } from './close-reason.ts'
+import { SocketDuplex } from './socket-duplex.ts'
 import { ReceiveWindow, SendWindow } from './windows.ts'
 
 /** The bytes after which a writer yields to the event loop, so that a transfer does not delay requests. */
@@ -18,8 +18,6 @@ const TURN_BYTES = 128 * 1024
  * burst of small writes then waits in the stream's buffer, and leaves as one record.
  */
 const MIN_TURN_BYTES_PER_RECORD = 16 * 1024
-/** The default of Node.js, except on Windows. With its 16 KiB, `pipe` would pause after every read of a socket. */
-const HIGH_WATER_BYTES = 64 * 1024
 /** How long a write to a peer that is gone waits for the reader, which may itself be waiting for that write. */
 const LAST_READ_MS = 1000
 /** How long a handler without a pending promise may take to begin its reply, after it has read everything. */
@@ -28,7 +26,7 @@ const noBytes = new Uint8Array(0)
 
 type Callback = (error?: Error | null) => void
 
-export class MemberStream extends Duplex {
+export class MemberStream extends SocketDuplex {
   readonly #channel: Channel
   readonly #system: MessagingSystem
   readonly #name: () => string
@@ -53,7 +51,7 @@ export class MemberStream extends Duplex {
 
   /** `name` returns the name of the definition, for error messages. */
   constructor(channel: Channel, system: MessagingSystem, name: () => string) {
-    super({ allowHalfOpen: true, highWaterMark: HIGH_WATER_BYTES })
+    super(system)
     this.#channel = channel
     this.#system = system
     this.#name = name
@@ -128,6 +126,7 @@ export class MemberStream extends Duplex {
   }
 
   override _destroy(error: Error | null, done: Callback): void {
+    this.stopIdleTimer()
     const { isOpen } = this.#channel
     if (isOpen) this.#channel.sendCount(RecordType.close, this.#receivedBytes, error ? closeReason(error) : '')
     this.#channel.close()
@@ -147,6 +146,7 @@ export class MemberStream extends Duplex {
       const body = writing.bytes.subarray(0, length)
       writing.bytes = writing.bytes.subarray(length)
       this.#sentBytes += length
+      this.markActive()
       this.#turnBytes += Math.max(length, MIN_TURN_BYTES_PER_RECORD)
       if (this.#turnBytes >= TURN_BYTES) this.#system.afterIo(this.#nextTurn)
       this.#channel.send(RecordType.data, body)
@@ -165,6 +165,7 @@ export class MemberStream extends Duplex {
     const window = this.#receiveWindow
     while (this.#isWanted && !window.isEmpty) {
       this.#isWanted = false
+      this.markActive()
       if (this.push(window.shift())) this.#isWanted = true
     }
     if (this.#hasPeerEnded) return void (window.isEmpty && this.push(null))
@@ -176,6 +177,7 @@ export class MemberStream extends Duplex {
     if (type === RecordType.data || type === RecordType.end) {
       if (this.#hasPeerEnded || (type === RecordType.data && !this.#receiveWindow.add(pieces, length))) return false
       this.#receivedBytes += length
+      this.markActive()
       this.#hasPeerEnded = type === RecordType.end
       if (this.#hasPeerEnded) this.#channel.sendCount(RecordType.received, this.#receivedBytes)
       this.#closeIfComplete()

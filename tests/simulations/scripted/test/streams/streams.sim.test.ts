@@ -2,6 +2,7 @@
 // Method: whole nodes and a composed member on virtual time.
 import { createHash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
+import type { Socket } from 'node:net'
 import { type Duplex, PassThrough, Readable, Writable } from 'node:stream'
 import { buffer, text } from 'node:stream/consumers'
 import { finished, pipeline } from 'node:stream/promises'
@@ -372,4 +373,23 @@ it('sends a burst of small writes in a few records, in order', async () => {
   await cluster.wait(100)
   expect(chunks.join('')).toBe(lines.join(''))
   expect(chunks.length).toBeLessThan(20)
+})
+
+it('emits timeout after each time without data, whatever its keepalives, and stays open', async () => {
+  const { cluster, ends } = await pair()
+  const { near, far } = await ends()
+  const socket = near as Socket
+  let timeouts = 0
+  const countAfter = (ms: number) => cluster.wait(ms).then(() => timeouts)
+  socket.setTimeout(40_000).on('timeout', () => timeouts++)
+  for (const end of [near, far, near]) {
+    expect(await countAfter(39_000)).toBe(0)
+    end.write('data')
+  }
+  expect([await countAfter(41_000), await countAfter(100_000)]).toEqual([1, 1])
+  far.write('more')
+  expect(await countAfter(41_000)).toBe(2)
+  socket.setTimeout(1000).setTimeout(0)
+  expect([await countAfter(2000), near.destroyed]).toEqual([2, false])
+  expect(() => socket.setTimeout(-1)).toThrow('milliseconds')
 })
