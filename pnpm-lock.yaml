@@ -12,6 +12,9 @@ catalogs:
     '@exodus/bytes':
       specifier: 1.16.0
       version: 1.16.0
+    '@fastify/reply-from':
+      specifier: 12.9.2
+      version: 12.9.2
     '@fastify/websocket':
       specifier: 11.3.8
       version: 11.3.8
@@ -440,6 +443,9 @@ importers:
       '@hearsay/etcd':
         specifier: workspace:^
         version: link:../packages/extensions/etcd
+      '@hearsay/http':
+        specifier: workspace:^
+        version: link:../packages/extensions/http
       '@hearsay/kv':
         specifier: workspace:^
         version: link:../packages/kv
@@ -683,6 +689,52 @@ importers:
       '@types/node':
         specifier: '*'
         version: 26.6.13
+
+  packages/extensions/http:
+    dependencies:
+      '@hearsay/messaging':
+        specifier: workspace:*
+        version: link:../messaging
+      '@hearsay/node':
+        specifier: link:../../../apps/node
+        version: link:../../../apps/node
+      '@hearsay/runtime':
+        specifier: workspace:*
+        version: link:../../support/runtime
+      '@types/node':
+        specifier: '*'
+        version: 26.6.13
+    devDependencies:
+      '@hearsay/transport':
+        specifier: workspace:*
+        version: link:../../transport
+      '@hono/node-server':
+        specifier: 'catalog:'
+        version: 2.2.0(hono@5.0.10)
+      '@types/express':
+        specifier: 'catalog:'
+        version: 5.0.6
+      '@types/ws':
+        specifier: 'catalog:'
+        version: 8.18.2
+      express:
+        specifier: 'catalog:'
+        version: 5.3.0(supports-color@7.2.0)
+      fastify:
+        specifier: 'catalog:'
+        version: 5.12.10
+      hono:
+        specifier: 'catalog:'
+        version: 5.0.10
+      socket.io:
+        specifier: 'catalog:'
+        version: 4.8.4(supports-color@7.2.0)
+      socket.io-client:
+        specifier: 'catalog:'
+        version: 4.8.4(supports-color@7.2.0)
+      ws:
+        specifier: 'catalog:'
+        version: 8.23.4
 
   packages/extensions/lease:
     dependencies:
@@ -1157,6 +1209,9 @@ importers:
       '@hearsay/encoding':
         specifier: workspace:^
         version: link:../../packages/support/encoding
+      '@hearsay/http':
+        specifier: workspace:^
+        version: link:../../packages/extensions/http
       '@hearsay/kv':
         specifier: workspace:^
         version: link:../../packages/kv
@@ -1191,6 +1246,9 @@ importers:
         specifier: workspace:^
         version: link:../../packages/wire
     devDependencies:
+      '@fastify/reply-from':
+        specifier: 'catalog:'
+        version: 12.9.2
       '@socket.io/redis-adapter':
         specifier: 'catalog:'
         version: 8.3.0(socket.io-adapter@2.5.9(supports-color@7.2.0))(supports-color@7.2.0)
@@ -1203,6 +1261,9 @@ importers:
       esbuild:
         specifier: 'catalog:'
         version: 0.28.2
+      fastify:
+        specifier: 'catalog:'
+        version: 5.12.10
       ioredis:
         specifier: 'catalog:'
         version: 6.2.0(supports-color@7.2.0)
@@ -1382,6 +1443,9 @@ importers:
 
   tests/programs/deployment:
     dependencies:
+      '@hearsay/http':
+        specifier: workspace:^
+        version: link:../../../packages/extensions/http
       '@hearsay/map':
         specifier: workspace:^
         version: link:../../../packages/extensions/map
@@ -2010,6 +2074,9 @@ packages:
 
   '@fastify/proxy-addr@5.1.3':
     resolution: {integrity: sha512-ptgIgB+abBNTs5lsKNvFaKMCauPaTOE6ZIjxJr3FxCLehmYQQKYGg4srwwNICR9QQlFrYw59jWAo+i9GalVCaw==}
+
+  '@fastify/reply-from@12.9.2':
+    resolution: {integrity: sha512-RlfpVfsjvCbOc2kKPgxflLYKl5SYeiKIoM8n936ufTW3dnQkCXBAF9nhQ98/PR8COmD8psmxEucv54EA6YYaGA==}
 
   '@fastify/websocket@11.3.8':
     resolution: {integrity: sha512-S4FhzLUOl0RNz0/sk93TP1DX4vhObG4y9nG3RzTH2O/iyrVhJm1uSxvYbpj8EGI1pCfFOz0BUOBR9I1aOwqy3g==}
@@ -3652,6 +3719,9 @@ packages:
     resolution: {integrity: sha512-QhqzI5HwDBlYie0+RelgFvb/M8vadSaq23nAGsVU8KDYrVAog+2xMJ7OOLLhQEsCR4hjQ+UMSNMXaBBnKjZ7fA==}
     engines: {node: '>=22.12.0'}
 
+  fast-content-type-parse@4.0.1:
+    resolution: {integrity: sha512-AAu9Ey/t6KDFqqeCfbwdlASlv7rQBG57gXYf2YU+MXJx1OIJn2q3BEJKmtnZaeGm1y5AYxLzRMmq9VWWXrfRcA==}
+
   fast-decode-uri-component@1.0.1:
     resolution: {integrity: sha512-WKgKWg5eUxvRZGwW8FvfbaH7AXSh2cL+3j5fMGzUMCxWBJ3dV3a7Wz8y2f/uQ0e3B6WmodD3oS54jTQ9HVTIIg==}
 
@@ -4963,6 +5033,10 @@ packages:
   undici-types@8.9.0:
     resolution: {integrity: sha512-KTDyRTYX8sWmKXAikPHHSyc63CRPETMctyjKFupcC6OBLXT3xsN0e9aF7m+mIXutFWpUXuedtowG7iLOzp0kQg==}
 
+  undici@7.30.5:
+    resolution: {integrity: sha512-i3Q7zyqV+qOwVSWUtILr0mXTQt0oUevFobbyCKiQ2MZKgYufbel4+RtdTcfvFt89g0kIaLkTzuYsNZNrUNnwHA==}
+    engines: {node: '>=20.18.1'}
+
   undici@8.14.1:
     resolution: {integrity: sha512-mZ8eZekRw1Cv94xAigmXNwZJqvLz8VSt4w61TYkf61twqjTMog818vNzOIbnnuUeyWE5VrKQHG3607WVwRHEGQ==}
     engines: {node: '>=22.19.0'}
@@ -5476,6 +5550,16 @@ snapshots:
     dependencies:
       '@fastify/forwarded': 3.1.2
       ipaddr.js: 2.5.0
+
+  '@fastify/reply-from@12.9.2':
+    dependencies:
+      '@fastify/error': 4.3.0
+      end-of-stream: 1.4.5
+      fast-content-type-parse: 4.0.1
+      fast-querystring: 1.1.2
+      fastify-plugin: 6.0.1
+      toad-cache: 3.7.4
+      undici: 7.30.5
 
   '@fastify/websocket@11.3.8':
     dependencies:
@@ -6931,6 +7015,8 @@ snapshots:
     dependencies:
       pure-rand: 8.4.2
 
+  fast-content-type-parse@4.0.1: {}
+
   fast-decode-uri-component@1.0.1: {}
 
   fast-deep-equal@3.1.5: {}
@@ -8329,6 +8415,8 @@ snapshots:
   uint8array-extras@1.6.0: {}
 
   undici-types@8.9.0: {}
+
+  undici@7.30.5: {}
 
   undici@8.14.1: {}
 

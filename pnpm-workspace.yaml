@@ -18,6 +18,7 @@ publicHoistPattern: ["@hearsay/*", replicated-store, rooms]
 catalog:
   "@bufbuild/protobuf": 2.17.0
   "@exodus/bytes": 1.16.0
+  "@fastify/reply-from": 12.9.2
   "@fastify/websocket": 11.3.8
   "@hono/node-server": 2.2.0
   "@keyv/test-suite": 2.1.2

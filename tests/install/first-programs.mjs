@@ -22,6 +22,7 @@ const mainCalls = {
   discovery: 'new SeedJoiner',
   encoding: 'new FieldWriter',
   etcd: 'createEtcdClient',
+  http: 'routeToOwner',
   kv: 'new KvStore',
   lease: 'createLeases',
   map: 'replicatedMap',

@@ -31,6 +31,7 @@ const layers = {
   'packages/support/simulator': { wire: 'any', transport: 'any', membership: 'any' },
   'packages/extensions/sharding': { encoding: 'any', node: 'type' },
   'packages/extensions/map': { encoding: 'any', messaging: 'any', ring: 'any', node: 'type' },
+  'packages/extensions/http': { messaging: 'any', node: 'type' },
   'packages/extensions/socket.io-adapter': { node: 'type' },
   'packages/operations/config': { node: 'any', 'ring-stores': 'type' },
   'packages/operations/cli': {
@@ -139,7 +140,9 @@ const touchesProcess = (file) =>
   /\/system\.ts$/.test(file) ||
   /^packages\/transport\/src\/sockets\//.test(file) ||
   file.startsWith('apps/demo/')
-const ambient = /\b(Date\.now|new Date\(\)|performance\.now|Math\.random|setTimeout|setInterval|setImmediate)\b/
+/** The `setTimeout` of a socket, whether called or declared, is not the global one. */
+const ambient =
+  /\b(Date\.now|new Date\(\)|performance\.now|Math\.random|(?<!socket\.)setTimeout(?!\(\w+: )|setInterval|setImmediate)\b/
 /** Functions of node:net that only read addresses. */
 const readsAddresses = /^(isIP|isIPv4|isIPv6|SocketAddress)$/
 const ambientModules = /^node:(net|dgram|dns|tls|http|http2|https|os|timers|fs|child_process|perf_hooks)(\/|$)/

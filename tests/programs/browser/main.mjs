@@ -1,5 +1,5 @@
-// Tests a node's live page, the chat example and the demo's page in a real browser. In a full run, the first two save
-// screenshots in `browser/pictures`. Arguments are passed to Vitest.
+// Tests a node's live page, the chat example, the demo's page and HTTP routing in a real browser. In a full run, the
+// first two save screenshots in `browser/pictures`. Arguments are passed to Vitest.
 
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'

@@ -9,6 +9,7 @@ export default defineConfig({
     projects: [
       'tests/programs/browser/demo',
       'packages/operations/admin/browser',
+      'packages/extensions/http/browser',
       'examples/socket.io-chat/browser',
     ].map((folder) => join(root, folder)),
   },

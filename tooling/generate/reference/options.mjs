@@ -9,7 +9,18 @@ import { sentencesOf } from '../sentences.mjs'
 import { importSource } from '../source.mjs'
 
 /** The packages that applications use directly, which are listed first. */
-const firstPackages = ['node', 'messaging', 'kv', 'ring', 'map', 'sharding', 'socket.io-adapter', 'lease', 'admin']
+const firstPackages = [
+  'node',
+  'messaging',
+  'kv',
+  'ring',
+  'map',
+  'sharding',
+  'http',
+  'socket.io-adapter',
+  'lease',
+  'admin',
+]
 /** Entry points that applications do not import: internal packages and test helpers. */
 const left = /^@hearsay\/(cli|config|daemon|runtime|simulator)$|\/(internal|laws|contract|test-kit|dump)$/
 /** The most commonly used exports, which are listed first. */

@@ -134,6 +134,11 @@ export type WarningCode =
    */
   | 'HEARSAY_DISPOSE_FAILED'
   /**
+   * `routeToOwner` answered a request with 503, because no owner of its key accepted it, or with 500, because `key` threw
+   * or returned no string. Fix: see `error`. Every member of the ring has to call `routeToOwner` before it joins.
+   */
+  | 'HEARSAY_HTTP_NOT_ROUTED'
+  /**
    * A peer encrypts with a key that this member does not have. Fix: configure the same keys on both. `hearsay keys`
    * shows their fingerprints.
    */

@@ -1,0 +1,125 @@
+/** The owner's end of a link. It hands each exchange to the server as a connection of its own. */
+import { backgroundClock } from '@hearsay/runtime/internal'
+import { ForwardedSocket, type SocketPeer } from './forwarded-socket.ts'
+import { Frame, type Link, type LinkListener } from './link.ts'
+import type { Opening } from './opening.ts'
+
+/** How long a client has to read what was written before the application destroyed its connection. */
+const LINGER_MS = 1000
+
+export interface OwnerHost {
+  owns(key: string): boolean
+  connect(socket: ForwardedSocket): void
+}
+
+interface Exchange {
+  readonly socket: ForwardedSocket
+  hasRequestEnded: boolean
+  hasResponseEnded: boolean
+  isTunnel: boolean
+}
+
+export class OwnerEnd implements LinkListener, SocketPeer {
+  readonly #link: Link
+  readonly #host: OwnerHost
+  #exchange: Exchange | undefined
+  #hasServed = false
+  #isRetired = false
+  #stopLinger: (() => void) | undefined
+
+  constructor(link: Link, host: OwnerHost) {
+    this.#link = link
+    this.#host = host
+    link.listener = this
+  }
+
+  /** Closes the link when it is next idle. It still serves the request for which it was opened. */
+  retire(): void {
+    this.#isRetired = true
+    if (this.#hasServed && !this.#exchange) this.#refuse()
+  }
+
+  frame(type: number, body: Buffer): void {
+    if (type === Frame.open && !this.#exchange) return this.#open(JSON.parse(body.toString()))
+    const exchange = this.#exchange
+    if (!exchange) throw new Error('a frame has arrived outside of an exchange')
+    if (type === Frame.data) {
+      if (!exchange.socket.receive(body)) this.#link.pause()
+    } else if (type === Frame.end) exchange.socket.push(null)
+    else if (type === Frame.requestEnd) {
+      exchange.hasRequestEnded = true
+      this.#releaseIfOver()
+    } else throw new Error('a frame has an unexpected type')
+  }
+
+  drained(): void {
+    this.#exchange?.socket.drained()
+  }
+
+  lost(): void {
+    this.#stopLinger?.()
+    this.#exchange?.socket.abort()
+  }
+
+  data(pieces: readonly Uint8Array[]): boolean {
+    // Later bytes could land inside the next response of the client's connection.
+    return this.#exchange!.hasResponseEnded || this.#link.send(Frame.data, ...pieces)
+  }
+
+  wantsData(): void {
+    this.#link.resume()
+  }
+
+  upgraded(): void {
+    this.#exchange!.isTunnel = true
+    this.#link.send(Frame.tunnel)
+  }
+
+  responded(): void {
+    this.#endResponse(Frame.responseEnd)
+  }
+
+  ended(): void {
+    this.#endResponse(Frame.end)
+  }
+
+  destroyed(isReset: boolean): void {
+    if (isReset) return this.#link.destroy()
+    // A client that does not read would keep the frame from arriving.
+    if (!this.#exchange!.hasResponseEnded) this.#stopLinger = backgroundClock.arm(LINGER_MS, () => this.#link.destroy())
+    this.#link.resume()
+    this.#endResponse(Frame.closed)
+  }
+
+  #open(opening: Opening): void {
+    if (!this.#host.owns(opening.key)) return this.#refuse()
+    const socket = new ForwardedSocket(opening, this)
+    this.#hasServed = true
+    this.#exchange = { socket, hasRequestEnded: false, hasResponseEnded: false, isTunnel: false }
+    if (opening.hasBody) this.#link.send(Frame.accepted)
+    this.#host.connect(socket)
+  }
+
+  #endResponse(type: number): void {
+    this.#exchange!.hasResponseEnded = true
+    this.#link.send(type)
+    this.#releaseIfOver()
+  }
+
+  #releaseIfOver(): void {
+    const { socket, hasRequestEnded, hasResponseEnded, isTunnel } = this.#exchange!
+    if (!hasRequestEnded || !hasResponseEnded || isTunnel) return
+    // The linger of a destroyed connection has to end the link, so that link is not used again.
+    if (this.#stopLinger) return
+    this.#exchange = undefined
+    socket.detach()
+    this.#link.send(Frame.released)
+    this.#link.resume()
+    if (this.#isRetired) this.#refuse()
+  }
+
+  #refuse(): void {
+    this.#link.send(Frame.refused)
+    this.#link.end()
+  }
+}

@@ -1,0 +1,106 @@
+// Goal: `drain` fails no request that can finish in time, and ends at its deadline.
+import { once } from 'node:events'
+import { createServer, type Server, type ServerResponse } from 'node:http'
+import { createServer as createSecureServer } from 'node:https'
+import { connect } from 'node:tls'
+import { authority } from '@hearsay/transport/test/certificates.ts'
+import { expect, it } from 'vitest'
+import { drain } from '../src/index.ts'
+import { get, listen, Members, RawClient } from './members.ts'
+
+const NEVER_MS = 600_000
+
+function draining(server: Server, timeoutMs = NEVER_MS): () => Promise<void> {
+  const stopping = new AbortController()
+  const drained = drain(server, { on: stopping.signal, timeoutMs })
+  return () => {
+    stopping.abort()
+    return drained
+  }
+}
+
+const nextResponse = async (server: Server): Promise<ServerResponse> => (await once(server, 'request'))[1]
+
+it.concurrent('closes each connection after a complete response, and then a quiet one', async () => {
+  const server = createServer({ keepAliveTimeout: NEVER_MS })
+  const stop = draining(server)
+  const port = await listen(server)
+  const [quiet, idle] = [new RawClient(port), new RawClient(port, get('/'))]
+  ;(await nextResponse(server)).end('first')
+  await idle.sees('first')
+  const running = new RawClient(port, get('/'))
+  const response = await nextResponse(server)
+
+  const drained = stop()
+  idle.send(get('/'))
+  ;(await nextResponse(server)).end('second')
+  expect(await new RawClient(port).closed).toBe('ECONNREFUSED')
+  await quiet.closed
+  response.end('late')
+  expect(await idle.all()).toMatch(/first.*Connection: close.*second$/s)
+  expect(await running.all()).toMatch(/Connection: close.*late$/s)
+  await drained
+})
+
+it.concurrent('delivers a response that has ended to a client that reads it late', async () => {
+  const server = createServer((_, response) => response.end(Buffer.alloc(20_000_000)))
+  const stop = draining(server)
+  const port = await listen(server)
+  const [quiet, slow] = [new RawClient(port), new RawClient(port, get('/'))]
+  slow.socket.pause()
+  await nextResponse(server)
+  const drained = stop()
+  await quiet.closed
+  slow.socket.resume()
+  expect((await slow.all()).length).toBeGreaterThan(20_000_000)
+  await drained
+})
+
+it.concurrent('keeps a WebSocket and an event stream open until the deadline', async () => {
+  const server = createServer((_, response) => response.write('event'))
+  server.on('upgrade', (_, socket) => socket.write('upgraded'))
+  const stop = draining(server, 1200)
+  const port = await listen(server)
+  const stream = new RawClient(port, get('/'))
+  const upgraded = new RawClient(port, get('/', 'Connection: upgrade\r\nUpgrade: other\r\n'))
+  await Promise.all([stream.sees('event'), upgraded.sees('upgraded')])
+  const first = await Promise.race([stop().then(() => 'deadline'), stream.closed, upgraded.closed])
+  await Promise.all([stream.closed, upgraded.closed])
+  expect(first).toBe('deadline')
+})
+
+it.concurrent('closes a quiet connection of an https server, and lets a request finish', async () => {
+  const issuer = await authority('Test')
+  const server = createSecureServer(await issuer.issue({ name: 'server' }))
+  const stop = draining(server)
+  const options = { port: await listen(server), host: '127.0.0.1', ca: issuer.cert }
+  const quiet = connect(options).resume()
+  await once(server, 'secureConnection')
+  const busy = connect(options)
+  busy.write(get('/'))
+  const response = await nextResponse(server)
+  const drained = stop()
+  await once(quiet, 'close')
+  response.end('late')
+  expect((await busy.toArray()).join('')).toMatch(/Connection: close.*late$/s)
+  await drained
+})
+
+it.concurrent('closes a connection after a forwarded response, and still serves other members', async () => {
+  await using members = new Members((name) => createServer((_, response) => response.end(`[${name}]`)))
+  const { owner, entry } = await members.pair()
+  const [stopOwner, stopEntry] = [draining(owner.server), draining(entry.server)]
+  await stopOwner()
+  const client = new RawClient(entry.port, get('/rooms/a'))
+  await client.sees('[owner]')
+  const drained = stopEntry()
+  client.send(get('/rooms/a'))
+  expect(await client.all()).toMatch(/keep-alive.*\[owner].*Connection: close.*\[owner]$/s)
+  await drained
+})
+
+it.each([undefined, {}, { on: 'SIGTERM' }, { on: [] }, { on: ['SIGKILL'] }])('throws for the options %j', (options) => {
+  expect(() => drain(createServer(), options as never)).toThrow(
+    expect.objectContaining({ code: 'CONFIG_INVALID', message: expect.stringMatching(/^drain: on /) }),
+  )
+})
