@@ -18,6 +18,8 @@ const REPORTS = [
   new RegExp(String.raw`^\.catch\(\(error\) => \{\s+${PRINTS_AND_FAILS}`),
   /^\.catch\(reportFailure\)/,
   /^\.then\(\n.*\n.*error\.message.*exit\(1\)/,
+  // The last statement of a module, whose rejection Node.js reports with its stack.
+  /^\n```$/,
 ]
 
 const readmes = packageFolders(root).map((folder) => `${folder}/README.md`)

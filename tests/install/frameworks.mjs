@@ -64,6 +64,7 @@ export class AppModule {}
 `
 
 const packagesSpec = `import '@hearsay/admin'
+import '@hearsay/http'
 import '@hearsay/lease'
 import '@hearsay/sharding'
 import '@hearsay/socket.io-adapter'
@@ -115,8 +116,7 @@ const compilerOptions = {
 export async function checkFrameworks(folder) {
   await check('the NestJS application compiles', () => {
     writeFiles(folder, {
-      ...samples('cluster.module.ts', 'jest.config.js', 'drain.mjs'),
-      'drain.ts': sample('drain.mjs'),
+      ...samples('cluster.module.ts', 'jest.config.js'),
       'main.ts': replaced(sample('main.ts'), '}\nvoid', `${holdUpgraded('app.getHttpServer()')}\n}\nvoid`),
       'app.module.ts': appModule,
       'app.spec.ts': spec,
@@ -154,9 +154,8 @@ function writeWithRoutes(folder, name) {
   const file = `${name.toLowerCase()}.mjs`
   const routes = withVisits(`app.post('/:route/:key', ${handlers[name]})`)
   const [plugin, server] = name === 'Fastify' ? [databasePlugin, 'app.server'] : ['', 'server']
-  writeFiles(folder, {
-    [file]: replaced(sample(file), '// Add your routes here.', `${routes}\n${plugin}`) + holdUpgraded(server),
-  })
+  const code = replaced(sample(file), '// Add your routes here.', `${routes}\n${plugin}`)
+  writeFiles(folder, { [file]: replaced(code, 'await drain(', `${holdUpgraded(server)}\nawait drain(`) })
   return file
 }
 

@@ -140,7 +140,7 @@ try {
   await checkManual(sources, user)
   await check('fetch the frameworks', () => {
     const ours = readdirSync(packed)
-      .filter((name) => /hearsay-(admin|kv|lease|node|sharding|socket\.io-adapter)-/.test(name))
+      .filter((name) => /hearsay-(admin|http|kv|lease|node|sharding|socket\.io-adapter)-/.test(name))
       .map((name) => join(packed, name))
     npmInstall(project('frameworks'), [...FRAMEWORK_PACKAGES, ...PROMETHEUS_CLIENTS, ...ours])
     npmInstall(project('next'), [...NEXT_PACKAGES, ...ours])

@@ -1,6 +1,7 @@
-// The application behind the recipe of docs/streams.md, in each framework. Every response names the member that has
+// The application behind the sample of docs/streams.md, in each framework. Every response names the member that has
 // produced it. The process exits when its standard input ends.
 import { createHash } from 'node:crypto'
+import { openSync, writeSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
@@ -9,8 +10,11 @@ import express from 'express'
 import fastify from 'fastify'
 import { WebSocketServer } from 'ws'
 
-process.stdin.on('end', () => process.exit(1)).resume()
-const { NAME, FRAMEWORK } = process.env
+process.stdin
+  .on('end', () => process.exit(1))
+  .resume()
+  .unref()
+const { NAME, FRAMEWORK, LEDGER } = process.env
 
 export const counts = { started: 0, aborted: 0, produced: 0 }
 
@@ -35,19 +39,9 @@ function* endless() {
 
 const download = () => Readable.from(endless(), { objectMode: false })
 
-function join(socket, request) {
+function join(socket) {
   socket.on('error', () => {}).on('message', (data) => socket.send(data))
   socket.send(NAME)
-  if (request.url.endsWith('/backlog')) socket.send(Buffer.alloc(30_000_000))
-}
-
-/** Responses that `node:http` would not produce, or not repeat unchanged. */
-const rawHeads = {
-  latin1: '200 OK\r\nContent-Length: 2\r\nContent-Disposition: attachment; filename="r\xe9sum\xe9"',
-  utf8: '200 OK\r\nContent-Length: 2\r\nContent-Disposition: attachment; filename="\xe2\x82\xac"',
-  trailer: '200 OK\r\nContent-Length: 2\r\nTrailer: x',
-  status: '099 Low\r\nContent-Length: 2',
-  malformed: '200 OK\r\nContent-Length: two',
 }
 
 const withRooms = (server) => {
@@ -59,15 +53,9 @@ const frameworks = {
   http: () =>
     withRooms(
       createServer(async (request, response) => {
-        const rawHead = rawHeads[request.url.split('/')[3]]
-        if (rawHead) request.socket.end(`HTTP/1.1 ${rawHead}\r\n\r\nhi`, 'latin1')
-        else if (request.method === 'POST') response.end(await digest(request))
-        else if (request.url.endsWith('/quiet')) response.flushHeaders()
-        else if (request.url.endsWith('/chunks')) pipeline(['hello ', 'world'], response).catch(() => {})
-        else if (request.url.endsWith('/cut')) response.write('half', () => setTimeout(() => response.destroy(), 50))
+        if (request.method === 'POST') response.end(await digest(request))
         else if (request.url.endsWith('/endless')) pipeline(download(), response).catch(() => {})
-        else if (request.url.endsWith('/large')) response.end(Buffer.alloc(20_000_000))
-        else response.writeHead(request.method === 'PUT' ? 413 : 200).end(NAME)
+        else response.end(NAME)
       }),
     ),
   express() {
@@ -75,7 +63,6 @@ const frameworks = {
     app.get('/rooms/:room', (_, response) => response.send(NAME))
     app.get('/rooms/:room/endless', (_, response) => pipeline(download(), response).catch(() => {}))
     app.post('/rooms/:room', async (request, response) => response.send(await digest(request)))
-    app.put('/rooms/:room', (_, response) => response.status(413).send(NAME))
     return withRooms(createServer(app))
   },
   async fastify() {
@@ -85,10 +72,17 @@ const frameworks = {
     app.route({ method: 'GET', url: '/rooms/:room', handler: async () => NAME, wsHandler: join })
     app.get('/rooms/:room/endless', (_, reply) => reply.send(download()))
     app.post('/rooms/:room', ({ raw }) => digest(raw))
-    app.put('/rooms/:room', (_, reply) => reply.code(413).send(NAME))
     await app.ready()
     return app.server
   },
 }
 
-export const local = await frameworks[FRAMEWORK]()
+export const application = await frameworks[FRAMEWORK]()
+
+/** Writes each numbered request to the ledger before the application gets it, so that a kill cannot lose the line. */
+export function recordIn(ring) {
+  const ledger = openSync(LEDGER, 'a')
+  application.prependListener('request', ({ url, headers: { 'x-id': id } }) => {
+    if (id) writeSync(ledger, `${JSON.stringify({ id, member: NAME, isOwner: ring.owns(url.split('/')[2]) })}\n`)
+  })
+}

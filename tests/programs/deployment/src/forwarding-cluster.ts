@@ -1,4 +1,4 @@
-/** Runs the recipe of docs/streams.md as processes with a key. Only its addresses change, and it reports its state. */
+/** Runs the sample of docs/streams.md as processes with a key. It gets an application, and reports its state. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { createHash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
@@ -18,27 +18,28 @@ export const ROOMS: readonly string[] = Array.from({ length: 40 }, (_, index) =>
 export const manualPage = (name: string): string =>
   readFileSync(join(import.meta.dirname, '../../../../docs', name), 'utf8')
 
-const sample = (page: string, file: string): string =>
-  new RegExp(`^// ${file}\\n.*?(?=^\`\`\`$)`, 'ms').exec(manualPage(page))![0]
-
-export const recipe: string = sample('streams.md', 'forward.mjs')
+/** The compiler checks this copy of the manual's sample. */
+export const sample: string = readFileSync(join(import.meta.dirname, 'sticky-sample.ts'), 'utf8')
 
 const options = `{ name: process.env.NAME, join: JSON.parse(process.env.SEEDS), encryptionKeys: process.env.KEY,
   bindAddress: '127.0.0.1', bindPort: 0 }`
 
-const program = `${recipe
-  .replace('./app.mjs', './forwarding-app.mjs')
-  .replace(/^import .*drain.mjs'$/m, sample('frameworks.md', 'drain.mjs'))
-  .replace('createNode()', `createNode(${options})`)
-  .replace("3000, '0.0.0.0'", "0, '127.0.0.1'")}
-import { counts } from './forwarding-app.mjs'
+const reports = `import { application, counts, recordIn } from './forwarding-app.mjs'
+const server = application
+recordIn(ring)
 server.on('listening', () => process.send({ address: node.address, port: server.address().port }))
 process.on('message', (rooms) => process.send({
   ...counts,
-  streams: node.metrics().messaging.openStreams,
   instances: ring.working().length,
   owners: rooms.map((room) => ring.owner(room)?.instance.id),
-}))`
+}))
+process.channel.unref()`
+
+const program = sample
+  .replace(/^const server = .*$/m, reports)
+  .replace("url.searchParams.get('room')", "url.pathname.split('/')[2]")
+  .replace('createNode()', `createNode(${options})`)
+  .replace("3000, '0.0.0.0'", "0, '127.0.0.1'")
 
 export interface Replica {
   readonly name: string
@@ -54,7 +55,6 @@ interface Status {
   readonly aborted: number
   /** Bytes of endless downloads. */
   readonly produced: number
-  readonly streams: number
   readonly instances: number
   /** In the order of {@link ROOMS}. */
   readonly owners: readonly string[]
@@ -88,7 +88,8 @@ export class ForwardingCluster {
   warnings = ''
   readonly #children: ChildProcess[] = []
   readonly #directory = mkdtempSync(join(tmpdir(), 'hearsay-forwarding-'))
-  readonly #program = join(this.#directory, 'forward.mjs')
+  readonly #program = join(this.#directory, 'server.mjs')
+  readonly #ledger = join(this.#directory, 'ledger')
   readonly #key = randomBytes(32).toString('base64')
 
   /** Starts one replica for each framework. */
@@ -116,7 +117,7 @@ export class ForwardingCluster {
   async start(framework: Framework): Promise<void> {
     const name = `${framework}-${this.#children.length}`
     const seeds = JSON.stringify(this.replicas.map(({ address }) => address))
-    const env = { NAME: name, FRAMEWORK: framework, SEEDS: seeds, KEY: this.#key }
+    const env = { NAME: name, FRAMEWORK: framework, SEEDS: seeds, KEY: this.#key, LEDGER: this.#ledger }
     const child = fork(this.#program, { env, execArgv: [], silent: true })
     this.#children.push(child)
     child.stderr!.on('data', (chunk) => (this.warnings += chunk))
@@ -142,9 +143,10 @@ export class ForwardingCluster {
     return this.#everywhere({ instances: this.replicas.length })
   }
 
-  /** Waits until no replica has an open stream. */
-  idle(): Promise<void> {
-    return this.#everywhere({ streams: 0 })
+  /** Returns a line for each numbered request that an application has started, also in a process that has ended. */
+  ledger(): { readonly id: string; readonly member: string; readonly isOwner: boolean }[] {
+    const lines = readFileSync(this.#ledger, 'utf8').trim().split('\n')
+    return lines.map((line) => JSON.parse(line))
   }
 
   /** Returns the replica of a framework, the two others, and a room that it owns. */

@@ -1,4 +1,4 @@
-// Goal: in a rolling deploy, the recipe of docs/streams.md loses no short upload, and a room's sockets are together
+// Goal: in a rolling deploy, the sample of docs/streams.md loses no short upload, and a room's sockets are together
 // again within a second. Method: every process is replaced while clients upload, and reconnect to any registered one.
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'

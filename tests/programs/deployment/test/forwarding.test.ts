@@ -1,13 +1,12 @@
-// Goal: the recipe of docs/streams.md forwards requests and WebSockets, and a cut never looks complete.
-// Method: the recipe as printed, in three processes with a key: node:http, Express and Fastify. The tests share them.
+// Goal: with the sample of docs/streams.md, a deploy fails no request, and a crash only those in flight, never silently.
+// Method: the sample in three processes with a key: node:http, Express and Fastify. The tests share them.
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { Agent } from 'node:http'
-import { connect, type Socket } from 'node:net'
-import { text } from 'node:stream/consumers'
+import { connect } from 'node:net'
 import { finished } from 'node:stream/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { WebSocket } from 'ws'
 import {
   begin,
@@ -18,9 +17,10 @@ import {
   manualPage,
   type Replica,
   ROOMS,
-  recipe,
+  sample,
   statusOf,
 } from '../src/forwarding-cluster.ts'
+import { Load } from '../src/forwarding-load.ts'
 import { soon } from '../src/recipe-cluster.ts'
 
 const cluster = new ForwardingCluster()
@@ -29,7 +29,6 @@ const POST = { method: 'POST', headers: { 'content-type': 'application/octet-str
 
 beforeAll(() => cluster.open(), 60_000)
 afterAll(() => cluster.close())
-afterEach(() => cluster.idle())
 
 async function enter({ port }: Replica, room: string) {
   const socket = new WebSocket(`ws://127.0.0.1:${port}/rooms/${room}`)
@@ -47,16 +46,9 @@ async function halfUpload(edge: Replica, owner: Replica, room: string, agent: Ag
   return { sent, response, outcome, finish: () => sent.end(body.subarray(1000)) }
 }
 
-/** Sends text on a new connection. */
-function send({ port }: Replica, head: string): Socket {
-  const socket = connect(port, '127.0.0.1').setEncoding('latin1')
-  onTestFinished(() => void socket.destroy())
-  socket.write(head, 'latin1')
-  return socket
-}
-
-it('shuts down like the Express sample', () => {
-  expect(manualPage('frameworks.md')).toContain(/^const drain = .*/ms.exec(recipe)![0])
+it('is the sample of the manual, in ten lines', () => {
+  expect(manualPage('streams.md')).toContain(`\`\`\`typescript\n${sample}\`\`\``)
+  expect(sample.match(/^.+$/gm)).toHaveLength(10)
 })
 
 it("sends each request of a kept connection to its own room's owner", async () => {
@@ -68,101 +60,8 @@ it("sends each request of a kept connection to its own room's owner", async () =
   const { owners } = await statusOf(edge)
   expect(await Promise.all(requests.map(({ result }) => result()))).toEqual(owners.map((name) => `200 ${name}`))
   expect(new Set(requests.map(({ sent }) => sent.socket)).size).toBe(1)
-  await cluster.idle()
 })
 
-it.each([
-  ['a Trailer header without a chunked body', 'GET /rooms/a HTTP/1.1\r\nTrailer: x', 200],
-  ['an expectation', 'GET /rooms/a HTTP/1.1\r\nExpect: 100-continue', 100],
-  ['a header that is not ASCII', 'GET /rooms/a HTTP/1.1\r\nCookie: \xff', 200],
-  ['a tab in the path', 'GET /rooms/a\tb HTTP/1.1', 400],
-  ['an upgrade that the application refuses', 'GET /rooms/a HTTP/1.1\r\nConnection: upgrade\r\nUpgrade: other', 400],
-])('answers a request with %s', async (_, head, status) => {
-  const socket = connect(cluster.replicas[0]!.port, '127.0.0.1')
-  socket.write(`${head}\r\nHost: test\r\nConnection: close\r\n\r\n`, 'latin1')
-  expect(await text(socket)).toMatch(`HTTP/1.1 ${status} `)
-})
-
-it.each([
-  ['latin1', 'attachment; filename="r\xe9sum\xe9"'],
-  ['utf8', 'attachment; filename="\xe2\x82\xac"'],
-  ['trailer', undefined],
-])('forwards the unusual response "%s" with the same bytes', async (name, disposition) => {
-  const { edge, room } = await cluster.roles('http')
-  const { sent, response, result } = begin(edge, `${room}/${name}`)
-  sent.end()
-  expect([await result(), (await response).headers['content-disposition']]).toEqual(['200 hi', disposition])
-})
-
-it.each(['status', 'malformed'])('fails only the request that gets the invalid response "%s"', async (name) => {
-  const { owner, edge, room } = await cluster.roles('http')
-  await expect(call(edge, `${room}/${name}`)).rejects.toMatchObject({ code: 'ECONNRESET' })
-  expect(await call(edge, room)).toBe(`200 ${owner.name}`)
-})
-
-it('opens an event stream that has no event yet', async () => {
-  const { edge, room } = await cluster.roles('http')
-  const socket = send(edge, `GET /rooms/${room}/quiet HTTP/1.1\r\nHost: test\r\n\r\n`)
-  expect((await once(socket, 'data'))[0]).toMatch('HTTP/1.1 200 ')
-  socket.destroy()
-})
-
-it('forwards the headers of an upload before its body', async () => {
-  const { edge, room } = await cluster.roles('http')
-  const socket = send(edge, `PUT /rooms/${room} HTTP/1.1\r\nHost: test\r\nContent-Length: 10\r\n\r\n`)
-  expect((await once(socket, 'data'))[0]).toMatch('HTTP/1.1 413 ')
-})
-
-it('sends an HTTP/1.0 client a body without chunks, and a reset if it is cut', async () => {
-  const { edge, room } = await cluster.roles('http')
-  expect(await text(send(edge, `GET /rooms/${room}/chunks HTTP/1.0\r\n\r\n`))).toMatch(/\r\n\r\nhello world$/)
-  const cut = text(send(edge, `GET /rooms/${room}/cut HTTP/1.0\r\n\r\n`))
-  await expect(cut).rejects.toMatchObject({ code: 'ECONNRESET' })
-})
-
-it('discards the rest of a refused upload, and answers the next request of its connection', async () => {
-  const { edge, room } = await cluster.roles('http')
-  const socket = send(edge, `PUT /rooms/${room} HTTP/1.1\r\nHost: test\r\nContent-Length: 20000000\r\n\r\n`)
-  socket.write(Buffer.alloc(20_000_000))
-  socket.write(`GET /rooms/${room} HTTP/1.1\r\nHost: test\r\nConnection: close\r\n\r\n`)
-  expect((await text(socket)).match(/HTTP\/1.1 \d+/g)).toEqual(['HTTP/1.1 413', 'HTTP/1.1 200'])
-})
-
-it('releases the streams of a client that disappears with pipelined requests', async () => {
-  const { edge, room } = await cluster.roles('http')
-  const socket = send(edge, `GET /rooms/${room}/quiet HTTP/1.1\r\nHost: test\r\n\r\n`.repeat(3))
-  await once(socket, 'data')
-  socket.destroy()
-  await expect(cluster.idle()).resolves.toBeUndefined()
-})
-
-it('releases the stream of a WebSocket client with a backlog that ends, and then disappears', async () => {
-  const { edge, room } = await cluster.roles('http')
-  const key = `Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${randomBytes(16).toString('base64')}`
-  const fields = `Host: test\r\nConnection: upgrade\r\nUpgrade: websocket\r\n${key}`
-  const socket = send(edge, `GET /rooms/${room}/backlog HTTP/1.1\r\n${fields}\r\n\r\n`)
-  await once(socket, 'readable')
-  expect(socket.read(12)).toBe('HTTP/1.1 101')
-  await sleep(200)
-  socket.end()
-  await sleep(100)
-  socket.destroy()
-  await cluster.idle()
-})
-
-it.each(['close', 'keep-alive'])('delivers all of a download to a slow client that asks for %s', async (connection) => {
-  const { edge, room } = await cluster.roles('http')
-  const { sent, response } = begin(edge, `${room}/large`, { headers: { connection } })
-  sent.end()
-  let bytes = 0
-  for await (const chunk of await response) {
-    bytes += chunk.length
-    await sleep(1)
-  }
-  expect(bytes).toBe(20_000_000)
-})
-
-// `pipeline` throws if a destination has already closed.
 it.each([
   ['request', ''],
   ['WebSocket', 'Connection: upgrade\r\nUpgrade: websocket\r\n'],
@@ -202,18 +101,6 @@ describe.each(FRAMEWORKS)('an owner with %s', (framework) => {
     await soon(async () => expect(await statusOf(owner)).toMatchObject({ aborted: aborted + 1 }))
   })
 
-  it('can refuse an upload before its end', async () => {
-    const { owner, edge, room } = await cluster.roles(framework)
-    const { sent, result } = begin(edge, room, {
-      method: 'PUT',
-      headers: { ...POST.headers, connection: 'keep-alive' },
-    })
-    sent.write(body)
-    expect(await result()).toBe(`413 ${owner.name}`)
-    await cluster.idle()
-    sent.destroy()
-  })
-
   it('is held back by a client that does not read', async () => {
     const { owner, edge, room } = await cluster.roles(framework)
     const { sent, response } = begin(edge, `${room}/endless`)
@@ -243,25 +130,40 @@ it('finishes an upload on an owner that is leaving, and moves its WebSockets at 
   expect(cluster.warnings).toBe('')
 })
 
-it('closes each busy connection after a complete response when it stops', async () => {
-  const { owner, edge, room } = await cluster.roles('http')
-  const agent = new Agent({ keepAlive: true })
-  onTestFinished(() => agent.destroy())
-  const running = await halfUpload(edge, owner, room, agent)
-  // This response has promised to keep its connection, so the next one has to close it.
-  const begun = begin(edge, `${room}/large`, { agent })
-  begun.sent.end()
-  await begun.response
-
-  const stopped = cluster.stop(edge, 'SIGTERM')
-  await soon(() => expect(call(edge, room)).rejects.toMatchObject({ code: 'ECONNREFUSED' }))
-  await begun.result()
-  const next = await halfUpload(edge, owner, room, agent)
-  for (const { finish, outcome, response } of [running, next]) {
-    finish()
-    expect([await outcome, (await response).headers.connection]).toEqual([`200 ${owner.name} ${digest(body)}`, 'close'])
+it('a rolling deploy under load fails no request, and serves each once, on its owner', {
+  timeout: 120_000,
+}, async () => {
+  const load = new Load(cluster)
+  for (const old of [...cluster.replicas]) {
+    await cluster.start(old.framework)
+    await load.deregister(old)
+    await cluster.stop(old, 'SIGTERM')
+    await cluster.settled()
+    await load.progress()
   }
-  await Promise.all([stopped, cluster.start(edge.framework)])
+  const calls = await load.stop()
+  expect(calls.filter(({ failure }) => failure)).toEqual([])
+  load.assertLedger()
+  expect(new Set(calls.map(({ member }) => member)).size).toBe(6)
+  expect(cluster.warnings).toBe('')
+})
+
+it('a kill under load fails only requests of that member, and serves none twice', { timeout: 120_000 }, async () => {
+  const load = new Load(cluster)
+  const [victim] = cluster.replicas as [Replica]
+  const { owners } = await statusOf(victim)
+  await load.progress()
+  await cluster.stop(victim, 'SIGKILL')
+  await cluster.settled()
+  const settledAt = load.count
+  await load.progress()
+  const failed = (await load.stop()).filter(({ failure }) => failure)
+  const isOfVictim = ({ entry, room }: (typeof failed)[number]): boolean =>
+    entry === victim.name || owners[ROOMS.indexOf(room)] === victim.name
+  expect(failed.filter((each) => !isOfVictim(each) || each.id >= settledAt)).toEqual([])
+  expect(failed.filter(({ failure }) => !/^(status 502|ECONNRESET|ECONNREFUSED|EPIPE)$/.test(failure!))).toEqual([])
+  load.assertLedger()
+  await cluster.start(victim.framework)
   await cluster.settled()
 })
 
@@ -279,7 +181,7 @@ it('fails only what was in flight on a member that is killed', async () => {
   await cluster.stop(owner, 'SIGKILL')
   const later = Promise.all(ROOMS.map((each) => call(edge, each, POST, body.subarray(0, 10))))
   await expect(finished(response.resume())).rejects.toMatchObject({ code: 'ECONNRESET' })
-  expect([await lost.outcome, await closed.closed]).toEqual(['ECONNRESET', 1006])
+  expect([await lost.outcome, await closed.closed]).toEqual([expect.stringMatching(/^(502 |ECONNRESET|EPIPE)$/), 1006])
   expect(await later).toEqual(ROOMS.map(() => expect.stringMatching(`^200 \\S+ ${digest(body.subarray(0, 10))}$`)))
   kept.finish()
   expect([await kept.outcome, open.socket.readyState]).toEqual([`200 ${third.name} ${digest(body)}`, WebSocket.OPEN])
