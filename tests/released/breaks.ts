@@ -51,4 +51,6 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'leave-outlasts-drop' },
   { changeset: 'ended-instances-are-given-up' },
   { changeset: 'restarts-wait-for-dns' },
+  { changeset: 'streams-discard-nothing-silently' },
+  { changeset: 'leave-waits-for-stream-handlers' },
 ]

@@ -101,7 +101,7 @@ interface Recording {
 }
 
 /** Starts a member that advertises a proxy's port. The proxy adds each direction of a connection to `recordings`. */
-async function startBehindProxy(options: NodeOptions, recordings: Recording[]) {
+async function startBehindProxy(options: NodeOptions, recordings: Recording[], hangsUp = () => false) {
   const { first: bindPort } = await freeRange(1)
   const relay = (from: Socket, to: Socket): void => {
     const recording: Recording = { chunks: [] }
@@ -111,6 +111,7 @@ async function startBehindProxy(options: NodeOptions, recordings: Recording[]) {
     from.pipe(to)
   }
   const server = createServer({ allowHalfOpen: true }, (client) => {
+    if (hangsUp()) return void client.destroy()
     const member = connect({ host: '127.0.0.1', port: bindPort, allowHalfOpen: true })
     relay(client, member)
     relay(member, client)
@@ -159,4 +160,23 @@ it.each(['ends', 'is destroyed'])('leaves no port of the opener in TIME_WAIT whe
   const [ofOpener, ofAcceptor] = recordings.filter(({ chunks }) => Buffer.concat(chunks).includes('marker'))
   await soon(() => expect([ofOpener, ofAcceptor].map((each) => each?.closedFirst)).not.toContain(undefined))
   expect([ofOpener!.closedFirst, ofAcceptor!.closedFirst]).toEqual([false, true])
+})
+
+it.each([
+  ['a key', KEY],
+  ['TLS', { tls }],
+])('dials again while a member with %s hangs up, as it does without file descriptors', async (_, encryption) => {
+  const options = { ...LOOPBACK, ...encryption, transport: 'tcp' } as const
+  let hangUps = 0
+  const acceptor = await startBehindProxy(options, [], () => hangUps-- > 0)
+  acceptor.stream(echo).handle((duplex) => duplex.end('hello'))
+  const opener = await start({ ...options, join: [acceptor.address] })
+  const open = (timeoutMs?: number) => opener.stream(echo).open(acceptor.name, { timeoutMs })
+  hangUps = 3
+  expect(await text(await open())).toBe('hello')
+  hangUps = Number.POSITIVE_INFINITY
+  await soon(() =>
+    expect(open(200)).rejects.toMatchObject({ code: 'TIMEOUT', message: expect.stringContaining('file descriptors') }),
+  )
+  hangUps = 0
 })

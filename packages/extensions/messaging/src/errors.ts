@@ -67,8 +67,8 @@ export type MessagingErrorCode =
    */
   | 'TOO_MANY_REQUESTS'
   /**
-   * This member has opened 8,192 streams that are still open, or the other one has accepted as many. Fix: end or
-   * destroy each stream on both sides, or add members.
+   * This member has opened 8,192 streams that are still open, or the other one has accepted as many that are open or
+   * being handled. Fix: end or destroy each stream on both sides, see `problems()` of that member, or add members.
    */
   | 'TOO_MANY_STREAMS'
   /**

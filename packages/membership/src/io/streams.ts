@@ -654,7 +654,7 @@ const meanings: Readonly<Partial<Record<Refusal['reason'], string>>> = {
 }
 
 /** Returns whether the peer closed the connection with data unread, as Go members do when they reject a request. */
-const isReset = (error: Error | undefined): boolean => ['ECONNRESET', 'EPIPE'].includes(String(Object(error).code))
+export const isReset = (error: unknown): boolean => ['ECONNRESET', 'EPIPE'].includes(String(Object(error).code))
 
 const isCertificateRejected = (error: unknown): error is TransportError => Object(error).isCertificateRejected === true
 

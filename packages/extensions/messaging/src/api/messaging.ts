@@ -208,6 +208,9 @@ export class Messaging implements MessagingMethods {
       request: (to, name, claim, options, key) => this.call(to, name, claim, options, undefined, key),
       serve: (name, handler) => this.serve(name, handler, undefined),
       handlerFailed: (failure) => reports.callbacks().onHandlerFailed?.(failure),
+      track: (calls, result) => messaging.trackHandler(calls, result),
+      warn: (problem) => reports.warn(problem),
+      discarded: (name, member, discard) => reports.streamDataDiscarded(name, member, discard),
     })
     this.#clocks = new ClockMonitor({ memberlist, messaging, system, logger })
     this.#presences = new Presences({ memberlist, messaging, system, logger, run: bootId })
@@ -393,7 +396,7 @@ export class Messaging implements MessagingMethods {
 
   /** Returns the known problems of handlers, links and clocks. Empty if there are none. */
   problems(): readonly MemberProblem[] {
-    return [...this.#reports.problems(this.#core), ...this.#clocks.problems()]
+    return [...this.#reports.problems(this.#core), ...this.#streams.problems(), ...this.#clocks.problems()]
   }
 
   /** Returns cumulative counters and current gauges. */

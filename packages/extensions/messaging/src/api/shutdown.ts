@@ -38,8 +38,8 @@ export function leaveSteps(parts: ShutdownParts): Pick<MessagingPart, LeaveStep>
     },
     async drain(limit, stored) {
       // First, because the handlers of streams may still call and be called.
-      if (parts.streams.beginLeave()) await parts.streams.drain(limit)
-      await drainWork(parts, limit, stored)
+      const finishStreams = parts.streams.beginLeave() ? await parts.streams.drain(limit) : undefined
+      await drainWork(parts, limit, stored, finishStreams)
     },
     async sayGoodbye(limit) {
       await say(limit)
@@ -66,6 +66,7 @@ async function drainWork(
   { memberlist, messaging, topics }: ShutdownParts,
   limit: TimeLimit,
   stored: Promise<void>,
+  finishStreams: (() => Promise<void>) | undefined,
 ): Promise<void> {
   const { drain } = messaging
   const finishStarted = (signal: AbortSignal): Promise<void> => drain.finishStarted(signal)
@@ -82,5 +83,6 @@ async function drainWork(
   drain.admits = 'none'
   if (memberlist.members().every(({ isSelf, status }) => isSelf || status !== 'alive')) drain.endLocalCalls()
   await limit.run(finishStarted)
+  if (finishStreams) await finishStreams()
   await limit.run((signal) => drain.finishCalls(signal))
 }

@@ -24,7 +24,14 @@ import { Callbacks } from './callbacks.ts'
 import { ConnectionsDriver } from './connections-driver.ts'
 import { serveDisplacedMembers } from './displaced-members.ts'
 import { Drain } from './drain.ts'
-import { Handlers, type HandlersHost, type RequestBody, type RequestHandler, type UnfinishedCalls } from './handlers.ts'
+import {
+  Handlers,
+  type HandlersHost,
+  type RequestBody,
+  type RequestHandler,
+  type RunningCalls,
+  type UnfinishedCalls,
+} from './handlers.ts'
 import { LocalTurns } from './local-turns.ts'
 import { MessageCall } from './message-call.ts'
 import type { Broadcast, ClocksPort, CoreOptions, StalledConsumer, StorePort, TopicsPort } from './options.ts'
@@ -357,6 +364,11 @@ export class MessagingCore {
   handle(name: string, handler: RequestHandler): () => void {
     assertValidRequestName(name)
     return this.#handlers.handle(name, handler)
+  }
+
+  /** @internal See `Handlers.awaitHearsayHandlerOfStream`. */
+  trackHandler(calls: RunningCalls, result: PromiseLike<unknown>): Promise<void> {
+    return this.#handlers.awaitHearsayHandlerOfStream(calls, result)
   }
 
   /**

@@ -159,11 +159,17 @@ export interface HandlersHost<Source> {
   readonly clock: BatchClock
 }
 
+/** The unfinished calls of one handler, as {@link Handlers} counts them. */
+export interface RunningCalls {
+  readonly name: string
+  count: number
+}
+
 export class Handlers<Source extends { readonly member: string; readonly sender?: object }> {
   readonly #host: HandlersHost<Source>
   readonly #registered = new Map<string, Registered>()
   /** Handlers with unfinished calls, including handlers that have been removed. */
-  readonly #busy = new Set<Registered>()
+  readonly #busy = new Set<RunningCalls>()
   readonly #answering = new Map<Source, Map<number, Answering>>()
   #sizeBytes = 0
   #runningCount = 0
@@ -330,9 +336,7 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
     answer: PromiseLike<Body>,
     sizeBytes: number,
   ): Promise<Outcome> {
-    const mark = this.#mark
-    this.#runningCount++
-    if (registered.count++ === 0) this.#busy.add(registered)
+    const mark = this.#started(registered)
     registered.sizeBytes += sizeBytes
     this.#sizeBytes += sizeBytes
     try {
@@ -342,15 +346,36 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
     } catch (error) {
       return this.#threw(call, error)
     } finally {
-      this.#runningCount--
-      if (mark !== this.#mark) this.#markedCount--
-      if (--registered.count === 0) this.#busy.delete(registered)
+      this.#settled(registered, mark)
       registered.sizeBytes -= sizeBytes
       registered.finishedCount++
       registered.isOverloaded = false
       this.#sizeBytes -= sizeBytes
       this.#host.finished()
     }
+  }
+
+  /** Counts a stream's handler as running, which outlives the request that has started it. Its name matters as above. */
+  async awaitHearsayHandlerOfStream(calls: RunningCalls, result: PromiseLike<unknown>): Promise<void> {
+    const mark = this.#started(calls)
+    try {
+      await result
+    } finally {
+      this.#settled(calls, mark)
+    }
+  }
+
+  /** Returns the argument for `#settled`. */
+  #started(calls: RunningCalls): number {
+    this.#runningCount++
+    if (calls.count++ === 0) this.#busy.add(calls)
+    return this.#mark
+  }
+
+  #settled(calls: RunningCalls, mark: number): void {
+    this.#runningCount--
+    if (mark !== this.#mark) this.#markedCount--
+    if (--calls.count === 0) this.#busy.delete(calls)
   }
 
   #checked(call: Call, answer: Body): Outcome {

@@ -51,8 +51,8 @@ export class Reports {
         if (isBroken) this.#log.warn(`link ${link.member}`, message, { ...link, code })
         else this.#logger?.info('the direct link to a member works again', { member: link.member })
       },
-      onStalled: (consumer) => this.#warn(stalledProblem(consumer)),
-      onOverloaded: (calls) => this.#warn(overloadedProblem(calls), `overloaded ${calls.name}`),
+      onStalled: (consumer) => this.warn(stalledProblem(consumer)),
+      onOverloaded: (calls) => this.warn(overloadedProblem(calls), `overloaded ${calls.name}`),
       onHandlerFailed: ({ name, from, error }) =>
         this.#log.warn(`handler ${name}`, 'failed to handle a request from a member', {
           request: name,
@@ -108,7 +108,7 @@ export class Reports {
   schemaStalled(name: string): () => void {
     const stall = { name }
     this.#stalledSchemas.add(stall)
-    this.#warn(stalledSchemaProblem(name))
+    this.warn(stalledSchemaProblem(name))
     return () => this.#stalledSchemas.delete(stall)
   }
 
@@ -137,8 +137,18 @@ export class Reports {
     )
   }
 
+  streamDataDiscarded(stream: string, member: string, discard: 'unread' | 'late-write'): void {
+    this.#log.warn(
+      `stream ${discard} ${stream}`,
+      discard === 'unread'
+        ? 'a stream was closed before its handler had read the data that had arrived; read it to its end before the handler returns'
+        : 'data was written to a stream whose unused direction had been closed, and is lost; write before the handler returns',
+      { stream, member, code: 'HEARSAY_STREAM_DATA_DISCARDED' },
+    )
+  }
+
   topicStalled(topic: string): void {
-    this.#warn(stalledTopicProblem(topic), 'stalled topic')
+    this.warn(stalledTopicProblem(topic), 'stalled topic')
   }
 
   topicWaitExpired(topic: string): void {
@@ -221,7 +231,7 @@ export class Reports {
     }
   }
 
-  #warn({ code, message }: MemberProblem, subject = message): void {
+  warn({ code, message }: MemberProblem, subject = message): void {
     this.#log.warn(subject, message, { code })
   }
 
@@ -266,4 +276,14 @@ const rethrow = (error: unknown): never => {
 const overloadedProblem = ({ name, count }: UnfinishedCalls): MemberProblem => ({
   code: 'HEARSAY_HANDLER_OVERLOADED',
   message: `the handler of ${shown(name)} is rejecting requests because ${count} of its calls have not finished; make it finish when its signal aborts`,
+})
+
+export const hungStreamProblem = (name: string): MemberProblem => ({
+  code: 'HEARSAY_CONSUMER_STALLED',
+  message: `the handler of ${shown(name)} has not finished a minute after its stream was cut or left unread, and still counts toward the limit of streams; find what it is waiting for`,
+})
+
+export const refusedStreamsProblem = (name: string): MemberProblem => ({
+  code: 'HEARSAY_HANDLER_OVERLOADED',
+  message: `this member is refusing streams while the handler of ${shown(name)} has not finished streams that have closed; find what it is waiting for`,
 })

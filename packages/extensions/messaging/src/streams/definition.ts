@@ -23,8 +23,8 @@ export interface StreamContext {
 }
 
 /**
- * Accepts a stream. If it throws or rejects, the stream is cut. A direction that it does not use is closed once
- * it has finished the other.
+ * Accepts a stream. If it throws or rejects, the stream is cut. A direction that it has not used is closed when its
+ * promise resolves after the other direction, and otherwise after a minute.
  */
 export type StreamHandler = (duplex: Duplex, context: StreamContext) => unknown
 

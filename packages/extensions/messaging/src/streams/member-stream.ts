@@ -9,7 +9,7 @@ import { RecordType } from '../wire/stream-records.ts'
 import { type Channel, readCount } from './channel.ts'
 import { closeError, closeReason } from './close-reason.ts'
 import { SocketDuplex } from './socket-duplex.ts'
-import { ReceiveWindow, SendWindow } from './windows.ts'
+import { ReceiveWindow, SendWindow, type WindowBudget } from './windows.ts'
 
 /** The bytes after which a writer yields to the event loop, so that a transfer does not delay requests. */
 const TURN_BYTES = 128 * 1024
@@ -20,18 +20,28 @@ const TURN_BYTES = 128 * 1024
 const MIN_TURN_BYTES_PER_RECORD = 16 * 1024
 /** How long a write to a peer that is gone waits for the reader, which may itself be waiting for that write. */
 const LAST_READ_MS = 1000
-/** How long a handler without a pending promise may take to begin its reply, after it has read everything. */
-const REPLY_TIMEOUT_MS = 60_000
+/** How long one end may leave a direction unused after the other direction is complete. */
+export const UNUSED_DIRECTION_MS = 60_000
 const noBytes = new Uint8Array(0)
 
 type Callback = (error?: Error | null) => void
 
-export class MemberStream extends SocketDuplex {
+/** What was discarded: data that had arrived, or a write to a direction that was closed as unused. */
+export type Discard = 'unread' | 'late-write'
+
+export interface MemberStreamOptions {
+  readonly channel: Channel
+  readonly system: MessagingSystem
+  readonly budget: WindowBudget
+  /** Returns the name of the definition, for error messages. */
+  name(): string
+}
+
+export abstract class MemberStream extends SocketDuplex {
   readonly #channel: Channel
-  readonly #system: MessagingSystem
   readonly #name: () => string
   readonly #sendWindow = new SendWindow()
-  readonly #receiveWindow = new ReceiveWindow()
+  readonly #receiveWindow: ReceiveWindow
   /** The rest of the write in progress. */
   #writing: { bytes: Uint8Array; readonly done: Callback } | undefined
   #finished: Callback | undefined
@@ -40,7 +50,11 @@ export class MemberStream extends SocketDuplex {
   #sentBytes = 0
   #confirmedBytes = 0
   #receivedBytes = 0
+  #deliveredBytes = 0
   #isWanted = false
+  #hasSentEnd = false
+  #hasConfirmed = false
+  #areWritesClosed = false
   #hasPeerEnded = false
   #isEndConfirmed = false
   #isPipedTo = false
@@ -48,13 +62,14 @@ export class MemberStream extends SocketDuplex {
   #loss: { readonly error: Error; readonly isClean: boolean } | undefined
   /** Called once, unless both directions complete. */
   onCut: (error: Error | undefined) => void = () => {}
+  /** Called at most once. */
+  onDiscard: (discard: Discard) => void = () => {}
 
-  /** `name` returns the name of the definition, for error messages. */
-  constructor(channel: Channel, system: MessagingSystem, name: () => string) {
+  constructor({ channel, system, budget, name }: MemberStreamOptions) {
     super(system)
     this.#channel = channel
-    this.#system = system
     this.#name = name
+    this.#receiveWindow = new ReceiveWindow(budget)
     // A peer's failure must not end a process that has no listener. `pipeline` and iteration still report it.
     this.on('error', () => {})
     this.once('pipe', () => (this.#isPipedTo = true))
@@ -78,31 +93,82 @@ export class MemberStream extends SocketDuplex {
     return this.#hasPeerEnded
   }
 
-  /**
-   * Closes the direction that a handler does not use, once it has finished the other. Only a promise that has resolved
-   * shows that no reply will follow, so any other handler gets time for one.
-   */
-  handlerFinished(hasResolved: boolean): void {
-    if (hasResolved && this.readableEnded && !this.#hasWritten) return void this.end()
-    const closeUnread = (): void => {
-      if (this.readableFlowing !== null) return
-      this.onCut = () => {}
-      this.destroy()
-    }
-    const giveUp = (): void => {
-      if (!this.#hasWritten) this.destroy(new Error(`the handler sent no reply within ${REPLY_TIMEOUT_MS / 1000} s`))
-    }
-    if (this.writableFinished) closeUnread()
-    else this.once('finish', closeUnread)
-    this.once('end', () => this.#hasWritten || this.#after(REPLY_TIMEOUT_MS, giveUp))
+  /** Whether the peer has gone after its end, without waiting for this side's. */
+  get hasLostPeer(): boolean {
+    return this.#loss !== undefined
   }
 
-  get #hasWritten(): boolean {
-    return this.writableEnded || this.#isPipedTo || this.#sentBytes + this.writableLength > 0
+  /** Whether data has arrived that the application has not read. */
+  get hasUnread(): boolean {
+    return this.#deliveredBytes < this.#receivedBytes || this.readableLength > 0
   }
 
-  #after(delayMs: number, run: () => void): void {
-    if (!this.destroyed) this.once('close', this.#system.arm(delayMs, run))
+  /** Destroys the stream although the application has not asked for that. */
+  abandon(error: Error): void {
+    this.destroy(error)
+  }
+
+  override write(chunk: unknown, ...rest: unknown[]): boolean {
+    if (this.#areWritesClosed) this.#writtenLate(chunk)
+    return super.write(chunk, rest[0] as never, rest[1] as never)
+  }
+
+  override end(chunk?: unknown, ...rest: unknown[]): this {
+    if (this.#areWritesClosed) this.#writtenLate(chunk)
+    return super.end(chunk, rest[0] as never, rest[1] as never)
+  }
+
+  /** Called when the peer's end has arrived. It must lead to {@link confirm}, unless the stream is cut. */
+  protected abstract peerEnded(): void
+
+  /** Called after data or the end has been sent. */
+  protected sent(): void {}
+
+  /** Tells the peer that all of its data has arrived, if it has. The peer then emits `finish`. */
+  protected confirm(): void {
+    if (!this.#hasPeerEnded || this.#hasConfirmed || !this.#channel.isOpen) return
+    this.#hasConfirmed = true
+    this.#channel.sendCount(RecordType.received, this.#receivedBytes)
+    this.#closeIfComplete()
+  }
+
+  protected get hasConfirmed(): boolean {
+    return this.#hasConfirmed
+  }
+
+  protected get hasSent(): boolean {
+    return this.#sentBytes > 0 || this.#hasSentEnd
+  }
+
+  /** A `pipeline` from an iterator shows only by its listener, until its first chunk. */
+  protected get hasWriter(): boolean {
+    return this.#isPipedTo || this.#sentBytes + this.writableLength > 0 || this.listenerCount('drain') > 0
+  }
+
+  /** Ends a direction that the application has not used. */
+  protected endUnused(): void {
+    if (this.writableEnded) return
+    this.end()
+    this.closeWrites()
+  }
+
+  /** Makes a later write a reported loss. Node.js tells only the write's callback, and the peer cannot know of it. */
+  protected closeWrites(): void {
+    this.#areWritesClosed = true
+  }
+
+  protected reportDiscard(discard: Discard): void {
+    const { onDiscard } = this
+    this.onDiscard = () => {}
+    onDiscard(discard)
+  }
+
+  protected after(delayMs: number, run: () => void): void {
+    if (!this.destroyed) this.once('close', this.system.arm(delayMs, run))
+  }
+
+  #writtenLate(chunk: unknown): void {
+    if (typeof chunk === 'string' ? chunk !== '' : Object(chunk).byteLength > 0) this.reportDiscard('late-write')
   }
 
   override _read(): void {
@@ -121,14 +187,18 @@ export class MemberStream extends SocketDuplex {
 
   override _final(done: Callback): void {
     this.#finished = done // mutant: await-received
-    if (this.#loss) this.#settleLoss()
-    else this.#channel.send(RecordType.end, noBytes)
+    if (this.#loss) return this.#settleLoss()
+    this.#channel.send(RecordType.end, noBytes)
+    this.#hasSentEnd = true
+    this.sent()
   }
 
   override _destroy(error: Error | null, done: Callback): void {
     this.stopIdleTimer()
-    const { isOpen } = this.#channel
-    if (isOpen) this.#channel.sendCount(RecordType.close, this.#receivedBytes, error ? closeReason(error) : '')
+    this.#receiveWindow.close()
+    // Unread data is discarded, so its writer must not finish.
+    const readBytes = Math.max(0, this.#deliveredBytes - this.readableLength)
+    if (this.#channel.isOpen) this.#channel.sendCount(RecordType.close, readBytes, error ? closeReason(error) : '')
     this.#channel.close()
     const pending = this.#writing?.done ?? this.#finished
     this.#writing = this.#finished = undefined
@@ -148,8 +218,9 @@ export class MemberStream extends SocketDuplex {
       this.#sentBytes += length
       this.markActive()
       this.#turnBytes += Math.max(length, MIN_TURN_BYTES_PER_RECORD)
-      if (this.#turnBytes >= TURN_BYTES) this.#system.afterIo(this.#nextTurn)
+      if (this.#turnBytes >= TURN_BYTES) this.system.afterIo(this.#nextTurn)
       this.#channel.send(RecordType.data, body)
+      this.sent()
     }
     if (writing !== this.#writing) return
     this.#writing = undefined
@@ -166,9 +237,15 @@ export class MemberStream extends SocketDuplex {
     while (this.#isWanted && !window.isEmpty) {
       this.#isWanted = false
       this.markActive()
-      if (this.push(window.shift())) this.#isWanted = true
+      const bytes = window.shift()
+      this.#deliveredBytes += bytes.length
+      if (this.push(bytes)) this.#isWanted = true
     }
-    if (this.#hasPeerEnded) return void (window.isEmpty && this.push(null))
+    if (this.#hasPeerEnded) {
+      if (!window.isEmpty) return
+      window.close()
+      return void this.push(null)
+    }
     const credit = window.takeCredit()
     if (credit > 0) this.#channel.sendCount(RecordType.credit, credit)
   }
@@ -179,8 +256,7 @@ export class MemberStream extends SocketDuplex {
       this.#receivedBytes += length
       this.markActive()
       this.#hasPeerEnded = type === RecordType.end
-      if (this.#hasPeerEnded) this.#channel.sendCount(RecordType.received, this.#receivedBytes)
-      this.#closeIfComplete()
+      if (this.#hasPeerEnded) this.peerEnded()
       this.#deliver()
       return true
     }
@@ -215,7 +291,7 @@ export class MemberStream extends SocketDuplex {
 
   /** Frees the connection without waiting for the application, which may never read an empty reply. */
   #closeIfComplete(): void {
-    if (this.#hasPeerEnded && this.#isEndConfirmed) this.#channel.close()
+    if (this.#hasConfirmed && this.#isEndConfirmed) this.#channel.close()
   }
 
   #lost(error: Error, isClean: boolean): void {
@@ -233,12 +309,11 @@ export class MemberStream extends SocketDuplex {
     if (this.#isEndConfirmed) return
     const hasFailed = !isClean || !this.#isConfirmed
     const isBlocked = this.#writing !== undefined || this.#finished !== undefined
-    // Ending would let an unfinished upload look complete. A `pipeline` from an iterator shows only by its listener.
-    const hasWriter = this.#isPipedTo || this.#sentBytes > 0 || this.listenerCount('drain') > 0
-    if (this.readableEnded && !hasFailed && !hasWriter) this.end()
+    // Ending would let an unfinished upload look complete.
+    if (this.readableEnded && !hasFailed && !this.hasWriter) this.endUnused()
     else if (this.readableEnded || (isBlocked && this.readableFlowing === null))
       this.destroy(hasFailed ? error : undefined)
-    else if (isBlocked) this.#after(LAST_READ_MS, () => this.destroy(error))
+    else if (isBlocked) this.after(LAST_READ_MS, () => this.destroy(error))
   }
 
   #reportCut(error: Error | undefined): void {

@@ -10,13 +10,13 @@ const HIGH_WATER_BYTES = 64 * 1024
 export class SocketDuplex extends Duplex {
   /** The last argument of {@link setTimeout}. An `Agent` reads it. */
   timeout: number | undefined
-  readonly #system: MessagingSystem
+  protected readonly system: MessagingSystem
   #activeAt = 0
   #disarm: (() => void) | undefined
 
   constructor(system: MessagingSystem) {
     super({ allowHalfOpen: true, highWaterMark: HIGH_WATER_BYTES })
-    this.#system = system
+    this.system = system
   }
 
   /** Emits `timeout` whenever no data has been sent or received for `timeoutMs`, and leaves the stream open. 0 stops that. */
@@ -62,8 +62,8 @@ export class SocketDuplex extends Duplex {
   /** Restarts the idle time. A running timer is left alone, because this is called for every record. */
   protected markActive(): void {
     if (!this.timeout || this.destroyed) return
-    this.#activeAt = this.#system.now()
-    this.#disarm ??= this.#system.arm(this.timeout, this.#checkIdle)
+    this.#activeAt = this.system.now()
+    this.#disarm ??= this.system.arm(this.timeout, this.#checkIdle)
   }
 
   protected stopIdleTimer(): void {
@@ -72,8 +72,8 @@ export class SocketDuplex extends Duplex {
   }
 
   readonly #checkIdle = (): void => {
-    const leftMs = this.#activeAt + this.timeout! - this.#system.now()
-    this.#disarm = leftMs >= 1 ? this.#system.arm(leftMs, this.#checkIdle) : undefined
+    const leftMs = this.#activeAt + this.timeout! - this.system.now()
+    this.#disarm = leftMs >= 1 ? this.system.arm(leftMs, this.#checkIdle) : undefined
     if (!this.#disarm) this.emit('timeout')
   }
 }

@@ -3,15 +3,15 @@
  * handler. A stream is therefore admitted, ordered, traced and checked against its key's owner like a request.
  */
 import type { Duplex } from 'node:stream'
-import type { Memberlist } from '@hearsay/membership'
-import { detached, isThenable, pause, shown, TimeLimit, textProperty, whenAborted } from '@hearsay/runtime/internal'
+import type { Memberlist, MemberProblem } from '@hearsay/membership'
+import { detached, pause, shown, TimeLimit, textProperty, whenAborted } from '@hearsay/runtime/internal'
 import type { TransportStream } from '@hearsay/transport'
 import { abortedBy, sendError } from '../calls/call-errors.ts'
 import type { HandlerContext, RequestHandler, RequestOptions } from '../calls/call-types.ts'
-import type { Answering, HandlerFailure } from '../calls/handlers.ts'
+import type { Answering, RunningCalls } from '../calls/handlers.ts'
+import { hungStreamProblem, refusedStreamsProblem } from '../calls/reports.ts'
 import { invalidArgument, MessagingError } from '../errors.ts'
 import type { MemberConnection } from '../sessions/host.ts'
-import type { MessagingSystem } from '../system.ts'
 import type { RingKey } from '../wire/frames.ts'
 import {
   isStreamHello,
@@ -22,17 +22,24 @@ import {
   streamKeys,
   ticketOf,
 } from '../wire/stream-hello.ts'
+import { AcceptedStream } from './accepted-stream.ts'
 import { Channel, type ChannelOptions, TICK_MS } from './channel.ts'
 import type { StreamContext, StreamHandler, StreamOptions } from './definition.ts'
+import { HandlerRun, type HandlerRunHost } from './handler-run.ts'
 import { localPair } from './local-pair.ts'
-import { MemberStream } from './member-stream.ts'
+import type { Discard, MemberStream } from './member-stream.ts'
+import { OpenedStream } from './opened-stream.ts'
+import { WindowBudget } from './windows.ts'
 
 /** The streams that one member may have opened, and separately those that it may have accepted. @limit */
 export const MAX_OPEN_STREAMS = 8192
-/** How long a leave waits for open streams. It cannot wait for their end, because a WebSocket has none. */
+/** How long a leave waits for streams whose handler is not running. It cannot wait for their end, because a WebSocket has none. */
 const LEAVE_WAIT_MS = 5000
 const POLL_MS = 10
 const DEFAULT_TIMEOUT_MS = 30_000
+/** The pauses before a member that has hung up is dialled again. Each is twice the previous one. */
+const FIRST_REDIAL_MS = 50
+const MAX_REDIAL_MS = 2000
 /** The code with which a claim fails if its connection has closed, or belongs to an earlier process. */
 const UNCLAIMABLE = 'HEARSAY_STREAM_GONE'
 
@@ -49,12 +56,11 @@ export interface StreamTarget {
   readonly ringKey: RingKey | undefined
 }
 
-export interface StreamsHost {
+export interface StreamsHost extends HandlerRunHost {
   readonly memberlist: Memberlist
-  readonly system: MessagingSystem
   request(to: string, name: string, claim: Claim, options: RequestOptions, key: RingKey | undefined): Promise<unknown>
   serve(name: string, handler: RequestHandler<Claim>): () => void
-  handlerFailed(failure: HandlerFailure): void
+  discarded(name: string, member: string, discard: Discard): void
 }
 
 /** A stream whose connection is open. */
@@ -76,8 +82,10 @@ export class Streams {
   readonly #accepted = new Map<string, Entry>()
   /** The dials in flight, with their members. */
   readonly #dials = new Map<AbortController, string>()
-  /** The `moved` of each handler whose stream is open, or whose promise is pending. */
-  readonly #handled = new Set<AbortController>()
+  readonly #runs = new Set<HandlerRun>()
+  /** The runs whose connection has closed. They count as accepted streams. */
+  readonly #disconnected = new Set<HandlerRun>()
+  readonly #budget = new WindowBudget()
   // Invariant: set exactly while there is an entry.
   #stopTicks: (() => void) | undefined
   #isLeaving = false
@@ -86,7 +94,7 @@ export class Streams {
   constructor(host: StreamsHost) {
     const { memberlist } = host
     const answer = (_: string, hello: Uint8Array): Uint8Array | undefined =>
-      isStreamHello(hello) ? newStreamHello(this.#encrypts(), this.#status) : undefined
+      isStreamHello(hello) ? this.#answerHello(this.#encrypts()) : undefined
     this.#host = host
     memberlist.acceptMembers({ answer, opened: (connection) => this.#dialled(connection) }, 'stream')
     memberlist.on('member', ({ type, member: { name } }) => {
@@ -97,13 +105,19 @@ export class Streams {
   }
 
   get count(): number {
-    return this.#opened.size + this.#accepted.size
+    return this.#opened.size + this.#accepted.size + this.#disconnected.size
+  }
+
+  problems(): MemberProblem[] {
+    const hung = this.#disconnected.values().filter(({ isHung }) => isHung)
+    return [...namesOf(hung).map(hungStreamProblem), ...this.#overloads()]
   }
 
   handle(name: string, handler: StreamHandler): () => void {
     if (typeof handler !== 'function') throw invalidArgument(`the handler must be a function, not ${shown(handler)}`)
-    return this.#host.serve(requestName(name), (claim, context) =>
-      this.#start(name, handler, claim, context as Answering),
+    const calls = { name: requestName(name), count: 0 }
+    return this.#host.serve(calls.name, (claim, context) =>
+      this.#start(name, calls, handler, claim, context as Answering),
     )
   }
 
@@ -142,35 +156,56 @@ export class Streams {
   /** Refuses further streams, and tells the handlers. Returns whether there is anything to {@link drain}. */
   beginLeave(): boolean {
     this.#isLeaving = true
-    for (const moved of this.#handled) detached(() => moved.abort())
-    return this.#isBusy
+    for (const run of this.#runs) run.move()
+    return this.count > 0
   }
 
-  /** Lets the open streams finish, and cuts those that do not. */
-  async drain(limit: TimeLimit): Promise<void> {
-    await limit.part(LEAVE_WAIT_MS).run(async (signal) => {
-      while (this.#isBusy && !signal.aborted && !this.#isClosed) await pause(this.#host.system, POLL_MS, signal)
-    })
-    const error = new MessagingError(
-      'CLOSED',
-      `${this.#host.memberlist.name} is leaving, and cannot wait for the stream`,
-    )
-    for (const { stream, channel } of this.#entries()) if (channel.isOpen) stream.destroy(error)
+  /**
+   * Gives the open streams time to finish, and cuts those that do not. If a handler with a promise is not done by then,
+   * it may need any stream. This then resolves with the rest of the work, to run once the leave has awaited handlers.
+   */
+  async drain(limit: TimeLimit): Promise<(() => Promise<void>) | undefined> {
+    const wait = (isBusy: () => boolean): Promise<void> =>
+      limit.part(LEAVE_WAIT_MS).run(async (signal) => {
+        while (isBusy() && !signal.aborted && !this.#isClosed) await pause(this.#host.system, POLL_MS, signal)
+      })
+    const running = [...this.#runs].filter(({ isPending }) => isPending)
+    await wait(() => this.count > 0)
+    running.push(...this.#runs.values().filter(({ isPending }) => isPending))
+    if (!running.some((run) => this.#runs.has(run))) return void this.#abandon()
+    return async () => {
+      // The reply of a handler that has just finished is still on its way.
+      await wait(() => running.some((run) => !run.isPending && this.#runs.has(run)))
+      this.#abandon()
+    }
+  }
+
+  #abandon(): void {
+    const message = `${this.#host.memberlist.name} is leaving, and cannot wait for the stream`
+    const open = this.#entries().filter(({ channel }) => channel.isOpen)
+    const unread = this.#disconnected.values().filter(({ stream }) => stream.hasUnread)
+    for (const { stream } of [...open, ...unread]) stream.abandon(new MessagingError('CLOSED', message))
   }
 
   close(): void {
     this.#isClosed = true
     for (const dial of this.#dials.keys()) dial.abort(closedError())
     for (const { channel } of this.#entries()) channel.cut(closedError())
-  }
-
-  get #isBusy(): boolean {
-    return this.count + this.#handled.size > 0
+    for (const run of this.#runs) run.release()
   }
 
   get #status(): StreamStatus {
     if (this.#isLeaving || this.#isClosed) return 'leaving'
-    return this.#accepted.size < MAX_OPEN_STREAMS ? 'open' : 'full'
+    return this.#accepted.size + this.#disconnected.size < MAX_OPEN_STREAMS ? 'open' : 'full'
+  }
+
+  #overloads(): MemberProblem[] {
+    return this.#status === 'full' ? namesOf(this.#disconnected.values()).map(refusedStreamsProblem) : []
+  }
+
+  #answerHello(isEncrypted: boolean): Uint8Array {
+    for (const problem of this.#overloads()) this.#host.warn(problem)
+    return newStreamHello(isEncrypted, this.#status)
   }
 
   readonly #encrypts = (): boolean => {
@@ -184,7 +219,7 @@ export class Streams {
 
   #openLocally(name: string): [string, Entry] {
     const { memberlist, system } = this.#host
-    const hello = newStreamHello(false, this.#status)
+    const hello = this.#answerHello(false)
     assertAccepted(memberlist.name, hello)
     const [near, far] = localPair(system)
     this.#accept(ticketOf(hello), memberlist.name, far, undefined)
@@ -192,20 +227,18 @@ export class Streams {
   }
 
   async #dial(to: string, name: string, limit: TimeLimit): Promise<[string, Entry]> {
-    const { memberlist, system } = this.#host
+    const { system } = this.#host
     const dial = new AbortController()
     const timeoutMs = limit.atMost(Number.POSITIVE_INFINITY)
+    let hangUp = ''
     const timedOut = (): void =>
-      dial.abort(new MessagingError('TIMEOUT', `cannot connect to ${to} within ${Math.round(timeoutMs)} ms`))
+      dial.abort(new MessagingError('TIMEOUT', `cannot connect to ${to} within ${Math.round(timeoutMs)} ms${hangUp}`))
     const disarm = Number.isFinite(timeoutMs) ? system.arm(timeoutMs, timedOut) : undefined
     const unwatch = whenAborted(limit.signal, () => dial.abort(abortedBy(limit.signal)))
     this.#dials.set(dial, to)
     let connection: MemberConnection | undefined
     try {
-      connection = await memberlist.dialMember(to, newStreamHello(this.#encrypts()), {
-        signal: dial.signal,
-        field: 'stream',
-      })
+      connection = await this.#connect(to, dial.signal, (reason) => (hangUp = `: ${reason}`))
       dial.signal.throwIfAborted()
       if (!connection || !isStreamHello(connection.hello)) throw unsupportedError(to)
       assertAccepted(to, connection.hello)
@@ -219,6 +252,24 @@ export class Streams {
     }
     const { hello, ownHello, stream } = connection
     return [ticketOf(hello), this.#addOpened(name, to, stream, streamKeys(ownHello, hello, true))]
+  }
+
+  /** Dials until `signal` aborts if the member hangs up, as it does while it is overloaded. No handler has run by then. */
+  async #connect(
+    to: string,
+    signal: AbortSignal,
+    onHangUp: (reason: string) => void,
+  ): Promise<MemberConnection | undefined> {
+    const { memberlist, system } = this.#host
+    for (let pauseMs = FIRST_REDIAL_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_REDIAL_MS)) {
+      try {
+        return await memberlist.dialMember(to, newStreamHello(this.#encrypts()), { signal, field: 'stream' })
+      } catch (error) {
+        if (!Object(error).isHangUp) throw error
+        onHangUp((error as Error).message)
+      }
+      await pause(system, pauseMs, signal)
+    }
   }
 
   /** Keeps an inbound connection until its opener claims it. */
@@ -245,13 +296,15 @@ export class Streams {
     const onClosed = (): void => {
       remove()
       entry.release?.()
-      if (this.count > 0) return
+      if (this.#opened.size + this.#accepted.size > 0) return
       this.#stopTicks?.()
       this.#stopTicks = undefined
     }
     const encrypts = end.member === memberlist.name ? () => false : this.#encrypts
     const channel = new Channel({ ...end, encrypts, onClosed })
-    const entry: Entry = { channel, stream: new MemberStream(channel, system, () => entry.name ?? name) }
+    const options = { channel, system, budget: this.#budget, name: (): string => entry.name ?? name }
+    const entry: Entry = { channel, stream: end.isOpener ? new OpenedStream(options) : new AcceptedStream(options) }
+    entry.stream.onDiscard = (discard) => this.#host.discarded(options.name(), end.member, discard)
     this.#stopTicks ??= detached(() => system.arm(TICK_MS, this.#tick))
     return entry
   }
@@ -262,39 +315,35 @@ export class Streams {
   }
 
   /** Handles the request that claims a connection. If the handler throws, so does the opener's call. */
-  #start(name: string, handler: StreamHandler, claim: Claim, context: Answering & HandlerContext): void {
+  #start(
+    name: string,
+    calls: RunningCalls,
+    handler: StreamHandler,
+    claim: Claim,
+    context: Answering & HandlerContext,
+  ): void {
     const { from, headers, ringTarget } = context
     const entry = this.#accepted.get(claim?.ticket)
     if (!entry?.channel.isOpen || entry.channel.member !== from || entry.name !== undefined)
       throw Object.assign(new Error('the connection of the stream is closed'), { code: UNCLAIMABLE })
-    const { stream } = entry
-    const [moved, cut] = [new AbortController(), new AbortController()]
+    const watch = (moved: () => void): (() => void) | undefined => {
+      // A later turn, so that the handler's listener is called.
+      if (this.#isLeaving) this.#host.system.afterIo(moved)
+      return ringTarget && 'token' in ringTarget ? this.watchKey?.(ringTarget, moved) : undefined
+    }
+    const stream = entry.stream as AcceptedStream
+    const options = { calls, handler, stream, context: { from, headers, key: claim.key }, watch }
+    const run = new HandlerRun(this.#host, options, () => {
+      this.#runs.delete(run)
+      this.#disconnected.delete(run)
+    })
+    this.#runs.add(run)
     entry.name = name
-    stream.onCut = (error) => cut.abort(error)
-    const abortMoved = (): void => detached(() => moved.abort())
-    const unwatch = ringTarget && 'token' in ringTarget ? this.watchKey?.(ringTarget, abortMoved) : undefined
-    // A later turn, so that the handler's listener is called.
-    if (this.#isLeaving) this.#host.system.afterIo(abortMoved)
-    let uses = 1
-    const release = (): void => {
-      if (--uses === 0 && this.#handled.delete(moved)) unwatch?.()
+    entry.release = () => {
+      this.#disconnected.add(run)
+      run.disconnected()
     }
-    entry.release = release
-    this.#handled.add(moved)
-    const result = handler(stream, { from, headers, key: claim.key, moved: moved.signal, signal: cut.signal })
-    if (!isThenable(result)) return stream.handlerFinished(false)
-    uses++
-    const failed = (error: unknown): void => {
-      // An error with a code is meant for the opener, which may not read it once its upload has arrived.
-      const mayGoUnseen =
-        stream.hasPeerEnded && (!cut.signal.aborted || (stream.errored === error && !(error instanceof MessagingError)))
-      if (textProperty(error, 'code') === undefined || mayGoUnseen)
-        this.#host.handlerFailed({ name: requestName(name), from, error })
-      stream.destroy(error instanceof Error ? error : new Error(`the handler threw ${shown(error)}`))
-    }
-    void Promise.resolve(result)
-      .then(() => stream.handlerFinished(true), failed)
-      .finally(release)
+    run.start()
   }
 }
 
@@ -316,6 +365,8 @@ function dialError(member: string, error: unknown): unknown {
   return code === 'UNKNOWN_MEMBER' ? sendError(member, 'unknown-member', '') : error
 }
 
+const namesOf = (runs: IteratorObject<HandlerRun>): string[] => [...new Set(runs.map(({ name }) => name))]
+
 const closedError = (): MessagingError => new MessagingError('CLOSED', 'this member is closed')
 
 const goneError = (member: string): MessagingError =>
@@ -324,7 +375,7 @@ const goneError = (member: string): MessagingError =>
 const fullError = (subject: string): MessagingError =>
   new MessagingError(
     'TOO_MANY_STREAMS',
-    `${subject} ${MAX_OPEN_STREAMS} streams that are still open (MAX_OPEN_STREAMS). End or destroy each stream on both sides.`,
+    `${subject} ${MAX_OPEN_STREAMS} streams that are still open or being handled (MAX_OPEN_STREAMS). End or destroy each stream on both sides, and make handlers finish when their signal aborts.`,
   )
 
 const unsupportedError = (member: string): MessagingError =>

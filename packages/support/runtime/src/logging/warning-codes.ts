@@ -94,7 +94,8 @@ export type WarningCode =
   /**
    * A reader, handler or topic listener has consumed nothing for 30 s, or has delayed a `publish` for that long.
    * Once the queue of a reader or handler reaches 4 MiB, senders fail with `MEMBER_SLOW`. Fix: find what is blocking
-   * it, and close iterators that are no longer read. An asynchronous request schema is reported after 3 s.
+   * it, and close iterators that are no longer read. An asynchronous request schema is reported after 3 s, and the
+   * handler of a stream a minute after the stream was cut.
    */
   | 'HEARSAY_CONSUMER_STALLED'
   /**
@@ -174,7 +175,8 @@ export type WarningCode =
   | 'HEARSAY_HANDLER_FAILED'
   /**
    * A handler has too many calls in flight, and rejects requests with `TOO_MANY_REQUESTS`. Other handlers are not
-   * affected. Fix: make the handler return when its `signal` aborts, or send it fewer concurrent requests.
+   * affected. Fix: make the handler return when its `signal` aborts, or send it fewer concurrent requests. The
+   * handler of a stream is reported when its unfinished calls help to cause `TOO_MANY_STREAMS`.
    */
   | 'HEARSAY_HANDLER_OVERLOADED'
   /**
@@ -570,6 +572,11 @@ export type WarningCode =
    */
   | 'HEARSAY_STREAMS_BLOCKED'
   /**
+   * A stream was closed with data that its handler had not read, or was written to after its unused direction had been
+   * closed. Fix: make the handler's promise cover all of its reading and writing.
+   */
+  | 'HEARSAY_STREAM_DATA_DISCARDED'
+  /**
    * Two live members cannot connect to each other, or their link drops large packets. A third one relays their messages
    * if it reaches both. Fix: allow TCP and UDP between the two addresses in the warning, in both directions, or correct
    * the MTU if the warning says so.
@@ -647,6 +654,7 @@ export const lossCodes: ReadonlySet<WarningCode> = new Set<WarningCode>([
   'HEARSAY_SOCKET_IO_UNREACHED',
   'HEARSAY_STORE_DAMAGED',
   'HEARSAY_STORE_NOT_TRANSFERRED',
+  'HEARSAY_STREAM_DATA_DISCARDED',
   'HEARSAY_STORE_UNSAVED',
   'HEARSAY_TOKENS_DAMAGED',
   'HEARSAY_TOPIC_MESSAGE_INVALID',

@@ -7,7 +7,7 @@ import { type Duplex, PassThrough, Readable, Writable } from 'node:stream'
 import { buffer, text } from 'node:stream/consumers'
 import { finished, pipeline } from 'node:stream/promises'
 import { MAX_OPEN_STREAMS } from '@hearsay/messaging/src/streams/streams.ts'
-import { MAX_STREAM_WINDOW_BYTES } from '@hearsay/messaging/src/streams/windows.ts'
+import { MAX_SHARED_WINDOW_BYTES, MAX_STREAM_WINDOW_BYTES } from '@hearsay/messaging/src/streams/windows.ts'
 import { defineKey, defineRing, defineStream, type NodeOptions, type StreamContext } from '@hearsay/node'
 import { Cluster, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import { startComposed } from '@hearsay/test-kit/simulation/composed.ts'
@@ -15,6 +15,7 @@ import { describe, expect, it } from 'vitest'
 
 const upload = defineStream('upload')
 const KEY = { encryptionKeys: Buffer.alloc(32, 7).toString('base64') }
+const DISCARDED = 'HEARSAY_STREAM_DATA_DISCARDED'
 const digest = (bytes: Uint8Array) => createHash('sha256').update(bytes).digest('hex')
 const discard = () => new Writable({ write: (_chunk, _encoding, done) => done() })
 const outcomeOf = (work: Promise<unknown>) =>
@@ -38,12 +39,14 @@ async function pair(options: NodeOptions = KEY) {
     remove()
     return { near, ...accepted }
   }
-  async function expectAllClosed() {
+  async function expectAllClosed(warnings: string[] = []) {
     await cluster.wait(100)
     expect([a, b].map(({ node }) => node.metrics().messaging.openStreams)).toEqual([0, 0])
-    expect([...a.warnings, ...b.warnings]).toEqual([])
+    expect([...a.warnings, ...b.warnings]).toEqual(warnings)
   }
-  return { cluster, a, b, open, ends, expectAllClosed }
+  const { system } = cluster.hosts.named('timers').spawn().options
+  const sleep = (ms: number) => new Promise<void>((resolve) => system.arm(ms, resolve))
+  return { cluster, sleep, a, b, open, ends, expectAllClosed }
 }
 
 describe.each([
@@ -71,8 +74,8 @@ describe.each([
     const scene = await pair(options)
     scene[to].node.stream(upload).handle((duplex) => pipeline(Readable.from(['one', 'two']), duplex))
     const duplex = await scene.open(to)
-    await scene.expectAllClosed()
     expect(await scene.cluster.finish(text(duplex))).toBe('onetwo')
+    await scene.expectAllClosed()
   })
 
   it('holds back a writer whose reader is slow', async () => {
@@ -148,7 +151,106 @@ describe('a one-way stream', () => {
   })
 })
 
+describe('an unused direction', () => {
+  it.each([10, 1_000_000])('takes %i bytes for a handler that ends first and reads later', async (size) => {
+    const { cluster, sleep, b, open, expectAllClosed } = await pair()
+    const read = new Promise<Buffer>((resolve) =>
+      b.node.stream(upload).handle((duplex) => void resolve(sleep(5000).then(buffer.bind(null, duplex.end('go'))))),
+    )
+    const near = await open()
+    await cluster.wait(1000)
+    await cluster.finish(pipeline([Buffer.alloc(size)], near))
+    expect((await cluster.finish(read)).length).toBe(size)
+    await expectAllClosed()
+  })
+
+  it.each([true, false])('fails an upload that is never read, and logs it (promise: %s)', async (hasPromise) => {
+    const { cluster, b, open, expectAllClosed } = await pair()
+    b.node.stream(upload).handle((duplex) => (duplex.end('ok') && hasPromise ? Promise.resolve() : undefined))
+    const sent = outcomeOf(pipeline(['small'], await open()))
+    expect(await cluster.finish(sent, hasPromise ? 100 : 61_000)).toBe('STREAM_CLOSED')
+    await expectAllClosed([DISCARDED])
+  })
+
+  it('fails and logs a reply that follows the promise', async () => {
+    const { cluster, sleep, b, open, expectAllClosed } = await pair()
+    const failure = new Promise((resolve) =>
+      b.node.stream(upload).handle(async (duplex) => {
+        await text(duplex)
+        void sleep(10).then(() => duplex.write('late', resolve))
+      }),
+    )
+    await cluster.finish(text((await open()).end('upload')))
+    expect(await cluster.finish(failure)).toBeInstanceOf(Error)
+    await expectAllClosed([DISCARDED])
+  })
+})
+
+describe('a leave', () => {
+  it('waits for a handler and its large reply', async () => {
+    const { cluster, sleep, b, open } = await pair()
+    b.node.stream(upload).handle(async (duplex) => {
+      await text(duplex)
+      await sleep(7000)
+      duplex.end(Buffer.alloc(1_000_000))
+    })
+    const reply = buffer((await open()).end('upload'))
+    const [{ length }] = await cluster.finish(Promise.all([reply, b.node.leave()]))
+    expect([length, b.warnings]).toEqual([1_000_000, []])
+  })
+
+  it('reports a handler that outlasts it, but not one that awaits it', async () => {
+    const { cluster, a, b, open } = await pair()
+    b.node.stream(upload).handle(() => new Promise(() => {}))
+    await open()
+    await cluster.finish(b.node.leave())
+    expect(b.warnings).toEqual(['HEARSAY_LEAVE_CUT_SHORT'])
+    const left = new Promise((resolve) => a.node.stream(upload).handle(async () => resolve(await a.node.leave())))
+    await open('a')
+    await cluster.finish(left, 6000)
+    expect(a.warnings).toEqual([])
+  })
+})
+
+it('bounds the unread data of readers that keep up and then stall, and frees it for others', async () => {
+  const { cluster, ends } = await pair({})
+  const chunk = Buffer.alloc(128 * 1024)
+  /** Lets a window grow, stops reading, and returns what the member then takes. */
+  async function stall() {
+    const { near, far } = await ends()
+    let unread = 0
+    const write = (): void => {
+      unread += chunk.length
+      near.write(chunk, (error) => error ?? write())
+    }
+    let readBytes = 0
+    far.on('data', ({ length }) => {
+      unread -= length
+      readBytes += length
+      if (readBytes > MAX_STREAM_WINDOW_BYTES) far.pause()
+    })
+    write()
+    await cluster.wait(200)
+    return { far, unread }
+  }
+  const stalled = []
+  for (const _ of upTo(24)) stalled.push(await stall())
+  const sum = stalled.reduce((sum, { unread }) => sum + unread, 0)
+  expect(sum).toBeLessThan(MAX_SHARED_WINDOW_BYTES + stalled.length * 3 * chunk.length)
+  expect(stalled.at(-1)!.unread).toBeLessThan(MAX_STREAM_WINDOW_BYTES / 2)
+  for (const { far } of stalled) far.destroy()
+  expect((await stall()).unread).toBeGreaterThan(MAX_STREAM_WINDOW_BYTES / 2)
+})
+
 describe('opening', () => {
+  it('waits as long as timeoutMs allows for a member that is slow to answer', async () => {
+    const slow = { tuning: { streamTimeoutMs: 100 } }
+    const { cluster, a, b } = await pair(slow)
+    b.node.stream(upload).handle((duplex) => duplex.end('hello'))
+    b.process.pause(1000)
+    expect(await cluster.finish(a.node.stream(upload).open('b').then(text))).toBe('hello')
+  })
+
   it('rejects with a code, and leaves no connection', async () => {
     const { cluster, a, b, open, expectAllClosed } = await pair()
     const streams = a.node.stream(upload)
@@ -172,15 +274,19 @@ describe('opening', () => {
     expect(await outcomeOf(cluster.finish(a.node.stream(upload).open('b', { timeoutMs: 300 }), 400))).toBe('TIMEOUT')
   })
 
-  it('is refused at the bound, and works again below it', async () => {
+  it('is refused at the bound, which counts a stream until its handler has settled', async () => {
     const { cluster, a, b, open } = await pair({})
-    for (const { node } of [a, b]) node.stream(upload).handle(() => {})
+    const hang = Promise.withResolvers<void>()
+    for (const { node } of [a, b]) node.stream(upload).handle(() => hang.promise)
     const local = await cluster.finish(Promise.all(upTo(MAX_OPEN_STREAMS).map(() => b.node.stream(upload).open('b'))))
     expect(await outcomeOf(open())).toBe('TOO_MANY_STREAMS')
     expect(await outcomeOf(cluster.finish(b.node.stream(upload).open('a')))).toBe('TOO_MANY_STREAMS')
     local[0]!.destroy()
     await cluster.wait(10)
-    expect(await outcomeOf(open())).toBe('complete')
+    expect([await outcomeOf(open()), b.warnings]).toEqual(['TOO_MANY_STREAMS', ['HEARSAY_HANDLER_OVERLOADED']])
+    hang.resolve()
+    await cluster.wait(10)
+    expect([await outcomeOf(open()), b.node.problems()]).toEqual(['complete', []])
   })
 })
 
@@ -276,13 +382,14 @@ describe('a stream that is cut', () => {
       },
     ],
   ])('between two chunks fails an upload from %s', async (_, send) => {
-    const { cluster, b, open, expectAllClosed } = await pair()
-    const far = new Promise<Duplex>((resolve) => b.node.stream(upload).handle(resolve))
-    const near = await open()
+    const { cluster, ends, expectAllClosed } = await pair()
+    const { near, far } = await ends()
     const rest = Promise.withResolvers<string>()
     const sent = outcomeOf(send(near, rest.promise))
     await cluster.wait(1000)
-    void far.then((duplex) => duplex.end('refused'))
+    far.end('refused').resume()
+    await cluster.wait(10)
+    far.destroy()
     expect(await cluster.finish(text(near))).toBe('refused')
     await cluster.wait(1000)
     rest.resolve('two')
@@ -296,7 +403,7 @@ describe('a stream that is cut', () => {
     const near = await open()
     const work = Promise.all([text(near), outcomeOf(pipeline([Buffer.alloc(1_000_000)], near))])
     expect(await cluster.finish(work)).toEqual(['too large', 'STREAM_CLOSED'])
-    await expectAllClosed()
+    await expectAllClosed([DISCARDED])
   })
 
   it('by a first key sends no more plain text', async () => {
