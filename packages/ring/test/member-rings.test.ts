@@ -1,9 +1,10 @@
 // Goal: `MemberRings` gives a member's rings their defaults, and routes their requests. Method: real members on virtual
 // time.
 import { defineRequest } from '@hearsay/messaging'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { MemberRings } from '../src/api/member-rings.ts'
 import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
+import { Roster } from '../src/lookup/roster.ts'
 import { listed, Members, savedTokens, working } from './members.ts'
 import { I } from './rings.ts'
 
@@ -21,6 +22,22 @@ describe('MemberRings', () => {
     expect(rings.get('jobs').instance).toEqual({ id: 'a', address: memberlist.address, zone: '' })
     expect(rings.get('jobs', { instance }).instance).toEqual(instance)
     expect(rings.get('jobs', { instanceId: 'mine', address: '10.0.0.9:80', zone: 'east' }).instance).toEqual(instance)
+  })
+
+  it('builds no view for joins and heartbeats until the ring is read', async () => {
+    const members = new Members()
+    const [a, b] = [await members.start('a'), await members.start('b')]
+    const ring = a.rings.get('jobs')
+    await members.finish(ring.join())
+    const unread = ring.changes()
+    const built = vi.spyOn(Roster, 'of')
+    onTestFinished(() => built.mockRestore())
+    await members.finish(b.rings.get('jobs').join())
+    await members.wait(20_000)
+    expect(built).not.toHaveBeenCalled()
+    expect(listed(ring)).toEqual(['a', 'b'])
+    expect(built).toHaveBeenCalledTimes(1)
+    await unread.return?.()
   })
 
   it('rejects invalid ring options', async () => {

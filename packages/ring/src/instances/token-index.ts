@@ -246,7 +246,6 @@ const firstNotBelow = (tokens: Uint32Array, token: number, start: number): numbe
  * L1 cache.
  */
 const BUCKET_BITS = 12
-const BUCKETS = 1 << BUCKET_BITS
 /**
  * Maximum number of token lists combined by merging. More lists are sorted instead, because each has too few tokens per
  * block.
@@ -266,8 +265,11 @@ export function mergeTokens(
   owners: Uint32Array,
 ): void {
   const blockShift = Math.min(31, Math.clz32(tokens.length >>> BUCKET_BITS))
-  const bucketShift = blockShift - BUCKET_BITS
-  const starts = new Uint32Array(BUCKETS)
+  // A small ring has fewer buckets, because each block visits all of them.
+  const bucketBits = Math.min(BUCKET_BITS, 32 - Math.clz32(tokens.length))
+  const bucketCount = 1 << bucketBits
+  const bucketShift = blockShift - bucketBits
+  const starts = new Uint32Array(bucketCount)
   // The start and end offsets of the current block in each list.
   const from = new Uint32Array(chosen.length)
   const to = new Uint32Array(chosen.length)
@@ -279,11 +281,11 @@ export function mergeTokens(
       const list = lists[chosen[place]!]!
       let at = from[place]!
       for (; at < list.length && list[at]! >>> blockShift === block; at++)
-        starts[(list[at]! >>> bucketShift) & (BUCKETS - 1)]!++
+        starts[(list[at]! >>> bucketShift) & (bucketCount - 1)]!++
       to[place] = at
     }
     let most = 0
-    for (let bucket = 0; bucket < BUCKETS; bucket++) {
+    for (let bucket = 0; bucket < bucketCount; bucket++) {
       const count = starts[bucket]!
       if (count > most) most = count
       starts[bucket] = end
@@ -294,7 +296,7 @@ export function mergeTokens(
       const list = lists[owner]!
       for (let at = from[place]!; at < to[place]!; at++) {
         const token = list[at]!
-        const target = starts[(token >>> bucketShift) & (BUCKETS - 1)]!++
+        const target = starts[(token >>> bucketShift) & (bucketCount - 1)]!++
         tokens[target] = token
         owners[target] = owner
       }
