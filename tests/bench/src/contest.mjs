@@ -93,6 +93,6 @@ export function summary({ item, rounds }) {
 }
 
 /** Rounds of a few milliseconds are noisier than the other benchmarks, so a time may reach twice its aim. */
-function aimOf({ target, unit = 'ns', guard = unit === 'ns' ? 2 * target : undefined }) {
-  return target === undefined ? undefined : { most: target, guard }
+function aimOf({ target, noise, unit = 'ns', guard = unit === 'ns' ? 2 * target : undefined }) {
+  return target === undefined ? undefined : { most: target, guard, noise }
 }

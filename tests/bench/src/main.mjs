@@ -33,7 +33,7 @@ import { deletionLogCost } from './deletion-log.mjs'
 import { failover } from './failover/main.mjs'
 import { goVersion, libraries, startGoSide } from './go-side.mjs'
 import { growth } from './growth.mjs'
-import { assertGuardsHold, missedAims } from './guards.mjs'
+import { assertGuardsHold, countUnrecorded, missedAims, resultsOf } from './guards.mjs'
 import { handover } from './handover/main.mjs'
 import { heap } from './heap/main.mjs'
 import { largeState } from './large-state.mjs'
@@ -47,6 +47,7 @@ import { wholeNodes } from './processes/whole-nodes.mjs'
 import { gossipSettings } from './propagation/gossip-settings.mjs'
 import { propagation } from './propagation/main.mjs'
 import { quorum } from './quorum/main.mjs'
+import { record } from './recorded.mjs'
 import { sinceRelease } from './release/main.mjs'
 import { ringStores } from './ring-stores/main.mjs'
 import { scaling } from './scaling/main.mjs'
@@ -99,6 +100,10 @@ try {
   const rows = (await runSuite(options)) ?? []
   // Standard output may be JSON.
   for (const line of missedAims(rows)) console.error(line)
+  const results = resultsOf(rows)
+  if (options.write && Object.keys(results).length > 0) record(suiteOf(options), results, { isWhole: !options.only })
+  else if (!options.quick && countUnrecorded(rows) > 0)
+    console.error(`${countUnrecorded(rows)} rows have a guard but no recorded result, which --write adds`)
   // The figures of a smoke test or of a profiled run are not representative.
   if (!options.quick && options.profile === undefined) assertGuardsHold(rows)
 } catch (error) {
@@ -106,6 +111,11 @@ try {
   process.exitCode = 1
 } finally {
   stopGoSides()
+}
+
+/** The flag that selects the suite. The plain run has the name of its page. */
+function suiteOf({ quick, json, write, ours, ...flags }) {
+  return Object.keys(flags).find((flag) => flags[flag] === true) ?? 'speed'
 }
 
 function stopGoSides() {
@@ -222,7 +232,9 @@ function optionsOf(args) {
     if (values.write) throw new Error(`--write needs a whole run of the working tree, without --${name}`)
   }
   if (values.ours && !values.messaging) throw new Error('--ours needs --messaging')
-  if (values.write && (values.only || values.quick)) throw new Error('--write needs a whole run')
+  // The page of the propagation has a section for each measurement.
+  if (values.write && ((values.only && !values.propagation) || values.quick))
+    throw new Error('--write needs a whole run')
   const keys = values.keys === undefined ? undefined : Number(values.keys)
   if (keys !== undefined && !(Number.isInteger(keys) && keys >= 1000))
     throw new Error('--keys must be an integer of at least 1000')

@@ -14,6 +14,8 @@ const SIZES = [2, 3, 10]
 const RUNS = 5
 /** The time after a restarted process's join within which all ring requests should have succeeded. */
 const MAX_REQUESTS_MS = 500
+/** The figure is that of the slowest trial, in which a request may have waited for a retry. */
+const REQUESTS_AIM = { most: MAX_REQUESTS_MS, noise: MAX_REQUESTS_MS / 2 }
 
 /**
  * Measures each size with and without a restart, and prints or writes the figures.
@@ -70,9 +72,7 @@ function rowOf(size, restarts, ourTrials, theirTrials) {
 /** The figures of a row that have an aim. */
 const aimedRows = ({ what, restarts, hearsay, requestsMs }) => [
   { what, unit: 'false deaths', ours: hearsay.falseDeaths, aim: { most: 0 } },
-  ...(restarts
-    ? [{ what: `${what}, ring requests`, unit: 'ms', ours: requestsMs, aim: { most: MAX_REQUESTS_MS } }]
-    : []),
+  ...(restarts ? [{ what: `${what}, ring requests`, unit: 'ms', ours: requestsMs, aim: REQUESTS_AIM }] : []),
 ]
 
 const isNumber = (column) => column !== 1

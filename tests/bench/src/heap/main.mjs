@@ -32,7 +32,12 @@ export async function heap({ quick, json, write, profile }) {
     await child.stop()
   }
   const ours = sizesMb.at(-1) - sizesMb[quick ? 0 : minutes.indexOf(LEVEL_BY_MINUTE)]
-  const row = { what: 'growth of the heap in the second half hour', unit: 'MB', ours, aim: { most: MOST_GROWTH_MB } }
+  const row = {
+    what: 'growth of the heap in the second half hour',
+    unit: 'MB',
+    ours,
+    aim: { most: MOST_GROWTH_MB, noise: MOST_GROWTH_MB / 2 },
+  }
   const lines = [
     ['minute', ...minutes.map(String)],
     ['heap, MB', ...sizesMb.map((size) => size.toFixed(2))],

@@ -13,3 +13,9 @@ export function answerLines(
   })
   lines.on('close', () => process.exit())
 }
+
+/** Adapts a handler whose request and response are JSON. */
+export const withJson =
+  <Request>(answer: (request: Request) => unknown) =>
+  async (words: readonly string[]): Promise<string> =>
+    JSON.stringify(await answer(JSON.parse(words.join(' '))))

@@ -13,6 +13,8 @@ const KNOWN = 992
 const RATE = 3000
 const GROWTH = [1000, 10_000, 50_000]
 const DEADLINE_MS = 60_000
+/** Go drops most packets of a flood, so its time for each of the others varies tenfold between rounds. */
+const FLOOD_NOISE = 0.02
 
 /** The measurements, with the names of their rows. With `quick` they run only as smoke tests. */
 export const wholeNodes = [
@@ -87,7 +89,8 @@ function packets(names, target, encryption, quick) {
       for (let pair = -1; pair < pairs; pair++)
         rounds.push({ go: await round('go', what, RATE), hearsay: await round('hearsay', what, RATE) })
       // Discards the first round as warm-up.
-      rows.push(rowOf('whole-nodes', names[index], target, rounds.slice(1)))
+      const noise = what === 'flood' ? FLOOD_NOISE : undefined
+      rows.push(summary({ item: { group: 'whole-nodes', name: names[index], target, noise }, rounds: rounds.slice(1) }))
     }
     return rows
   }, twoCores())

@@ -14,6 +14,7 @@ const outdir = join(bench, '.build', 'propagation')
 const entryPoints = {
   coordinator: join(import.meta.dirname, 'coordinator.mjs'),
   member: join(import.meta.dirname, 'member.ts'),
+  bare: join(import.meta.dirname, 'bare.ts'),
   throughput: join(import.meta.dirname, '..', 'messaging', 'processes', 'members.ts'),
 }
 

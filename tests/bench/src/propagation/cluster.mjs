@@ -15,6 +15,7 @@ export const systems = {
   composed: { isComposed: true },
   encrypted,
   release: encrypted,
+  bare: encrypted,
 }
 
 /** Resolves with the figures of coordinator.mjs. The bundles must have been built. */
@@ -23,7 +24,7 @@ export async function runCluster({ measurement, members, system }, workload, pro
   console.error(`measuring ${title} …`)
   // At the default rate of 1 kHz, the profilers of 24 processes alone saturate two cores.
   const sampling = profile === undefined || workload.inOneProcess ? [] : ['--cpu-prof-interval=10000']
-  const bundle = system === 'release' ? 'release/member' : 'member'
+  const bundle = { release: 'release/member', bare: 'bare' }[system] ?? 'member'
   const command =
     system === 'dskit'
       ? buildDskit()

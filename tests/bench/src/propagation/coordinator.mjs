@@ -28,7 +28,7 @@ answerLines({
  * @param workload One of workloads.mjs.
  */
 async function run({ command, options, workload }) {
-  const { members, inOneProcess, setup, plan, settleMs, drainMs } = workload
+  const { members, inOneProcess, setup, warmUp, plan, settleMs, drainMs } = workload
   const names = Array.from({ length: members }, (_, index) => `member-${index}`)
   const [seedNames, ...otherNames] = inOneProcess ? [names] : names.map((name) => [name])
   const spawnedMs = now()
@@ -39,6 +39,7 @@ async function run({ command, options, workload }) {
     await awaitFullMembership(cluster, members)
     const joinMs = now() - spawnedMs
     if (setup.length > 0) await awaitArrivals(cluster, await makeWrites(cluster, names, setup, 0))
+    if (warmUp.length > 0) await makeWrites(cluster, names, warmUp, 0)
     await sleep(settleMs)
 
     const before = await counters(cluster)

@@ -16,6 +16,8 @@ const measurements = [...Object.keys(workloads), 'changes']
 export async function propagation(options) {
   const { quick, json, write, profile } = options
   const selected = selection(options)
+  if (write && selected.systems)
+    throw new Error('--write needs the usual systems, so --only may name only measurements')
   const commit = options.commit === undefined ? undefined : resolveCommit(options.commit)
   const environment = {
     node: process.versions.node,

@@ -11,7 +11,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createNode, InstanceDesc, type NodeOptions, type Profile, type RingDesc, ringDesc } from '@hearsay/node'
-import { answerLines } from '../processes/lines.ts'
+import { answerLines, withJson } from '../processes/lines.ts'
 import { now } from '../processes/machine.ts'
 import type { BenchMember } from './composed.ts'
 
@@ -164,11 +164,6 @@ const arrivalOf = ({ sightings }: Member, { instance, timestamp }: CompletedWrit
   sightings.get(instance)?.find((seen) => seen.timestamp >= timestamp)?.atMs
 
 const aliveCount = ({ node }: Member): number => node.members().filter(({ status }) => status === 'alive').length
-
-const withJson =
-  <Request>(answer: (request: Request) => unknown) =>
-  async (words: readonly string[]): Promise<string> =>
-    JSON.stringify(await answer(JSON.parse(words.join(' '))))
 
 answerLines({
   start: withJson(start),

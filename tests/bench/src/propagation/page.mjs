@@ -1,6 +1,6 @@
 // Formats result rows for a terminal and for tests/measurements/propagation.md.
 
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { formatAim, verdictOf } from '../guards.mjs'
 import { aligned, amount, markdown } from '../table.mjs'
@@ -14,6 +14,7 @@ const systemTitles = {
   composed: 'hearsay, composed',
   encrypted: 'hearsay, encrypted',
   release: 'latest release, encrypted',
+  bare: 'bare sockets, encrypted',
 }
 
 const threeDigits = (value) => Number(value.toPrecision(3)).toLocaleString('en')
@@ -63,46 +64,26 @@ function pivot(rows, measurement, columnOf, showsAims = false) {
   return markdown([['measure', ...columns, ...(showsAims ? ['aim'] : [])], ...lines], (column) => column > 0)
 }
 
-/** Writes the page. */
+const bySystem = ({ system }) => systemTitles[system]
+
+/** The heading of each measurement's section, and the arguments of its table. */
+const sections = {
+  registrations: ['Registrations', bySystem, true],
+  warm: ['Warm processes', bySystem, true],
+  heartbeats: ['Heartbeats', bySystem],
+  'rotating-writers': ['Rotating writers', ({ members }) => `${members} members`],
+  changes: ['Throughput', bySystem],
+}
+
+/** Replaces the results at the end of the section of each measurement that has rows. */
 export function writePage(rows, environment) {
-  const bySystem = ({ system }) => systemTitles[system]
-  const parts = [
-    '# Propagation',
-    '',
-    'This page measures how long a ring change takes to reach the **last** member of a cluster, and its cost, compared with dskit. All figures are from real',
-    'sockets on loopback, without faults, in one run of `npm run bench -- --propagation --write`. Ratios to dskit are in parentheses.',
-    'The [method](../bench/README.md#propagation) also lists the differences between the two sides.',
-    '',
-    about(environment),
-    '',
-    '## Registrations',
-    '',
-    '24 processes start at once, join through one seed, then take turns registering a ring instance with 16 tokens: 96 registrations, one every 300 ms.',
-    "The clock starts just before the write and stops when the last member's watcher sees it. CPU and bytes are totals of all processes.",
-    'Each hearsay process iterates over `ring.changes()`. Figures are medians of five runs, in which the systems take turns.',
-    "The worst run is compared with dskit's best.",
-    'dskit has its default flags. The encrypted clusters have the default profile and `encryptionKeys`; dskit does not encrypt here.',
-    '',
-    ...pivot(rows, 'registrations', bySystem, true),
-    '',
-    '## Heartbeats',
-    '',
-    'Each of 24 processes has an instance with 512 tokens and writes a heartbeat every 5 s, staggered, for 30 s. Each system runs once.',
-    '',
-    ...pivot(rows, 'heartbeats', bySystem),
-    '',
-    '## Rotating writers',
-    '',
-    'All members are in one hearsay process, with the default profile. Every 30 ms a different member registers an instance with 16 tokens,',
-    '300 times. The clock starts when the write is due.',
-    '',
-    ...pivot(rows, 'rotating-writers', ({ members }) => `${members} members`),
-    '',
-    '## Throughput',
-    '',
-    'The highest rate at which one member can write small values while 99% of them reach every member in time. The members share three processes.',
-    '',
-    ...pivot(rows, 'changes', bySystem),
-  ]
-  writeFileSync(page, `${parts.join('\n')}\n`)
+  const texts = readFileSync(page, 'utf8').split(/\n(?=## )/)
+  for (const measurement of new Set(rows.map((row) => row.measurement))) {
+    const [heading, ...layout] = sections[measurement]
+    const index = texts.findIndex((text) => text.startsWith(`## ${heading}\n`))
+    if (index < 0) throw new Error(`${page} has no section "${heading}"`)
+    const [method] = texts[index].split('\n|')
+    texts[index] = [method, ...pivot(rows, measurement, ...layout), '', about(environment), ''].join('\n')
+  }
+  writeFileSync(page, texts.join('\n'))
 }

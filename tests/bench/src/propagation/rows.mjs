@@ -11,19 +11,16 @@ const metrics = {
   worstP99Ms: { what: 'p99 in the worst run', unit: 'ms', maxRatio: 0.4, baseline: 'bestP99Ms' },
   maxMs: { what: 'slowest change', unit: 'ms' },
   writeDelayMs: { what: 'longest delay of a due write', unit: 'ms' },
-  cpuMs: { what: 'CPU during the workload', unit: 'ms', maxRatio: 0.9, guard: 2 },
+  cpuMs: { what: 'CPU during the workload', unit: 'ms', maxRatio: 0.75, guard: 1.5 },
   lifetimeCpuMs: { what: 'CPU including start-up', unit: 'ms' },
   sentBytes: { what: 'bytes sent', unit: 'B' },
   rssBytes: { what: 'RSS per process', unit: 'B' },
   joinMs: { what: 'time to form the cluster', unit: 'ms' },
 }
-const cpuPerReceiver = { what: 'CPU per change and receiver', unit: 'ms' }
+const cpuPerReceiver = { what: 'CPU per change and receiver', unit: 'ms', aim: { most: 0.5 } }
 
-/** With 60 members, two cores are nearly saturated, and the p99 varies fourfold between runs. */
-function p99AimOf(members) {
-  if (members > 60) return undefined
-  return members === 60 ? { most: 100, guard: 600 } : { most: 100 }
-}
+/** The members share one thread, whose queue makes the p99 vary fourfold between runs. So only CPU time has a guard. */
+const p99AimOf = (members) => (members > 60 ? undefined : { most: 100, guard: null })
 
 /** Combines the runs of one system into the median of each figure, and the extreme latencies. */
 export function summarize(results) {
@@ -43,7 +40,7 @@ export function comparisonRows(run, figures, dskit) {
     const row = { ...run, metric, what, unit, value: figures[metric] }
     if (dskit === undefined) return row
     const ratio = row.value / dskit[baseline]
-    if (maxRatio === undefined || run.system === 'release') return { ...row, ratio }
+    if (maxRatio === undefined || ['release', 'bare'].includes(run.system)) return { ...row, ratio }
     return { ...row, ratio, aim: { most: maxRatio, guard } }
   })
 }
@@ -52,8 +49,8 @@ export function comparisonRows(run, figures, dskit) {
 export function rotatingWritersRows(run, figures) {
   const { medianMs, p99Ms, maxMs, writeDelayMs } = metrics
   const shown = { medianMs, p99Ms, maxMs, writeDelayMs, cpuPerReceiverMs: cpuPerReceiver }
-  return Object.entries(shown).map(([metric, { what, unit }]) => {
-    const row = { ...run, metric, what, unit, value: figures[metric] }
+  return Object.entries(shown).map(([metric, { what, unit, aim }]) => {
+    const row = { ...run, metric, what, unit, value: figures[metric], aim }
     return metric === 'p99Ms' ? { ...row, aim: p99AimOf(run.members) } : row
   })
 }

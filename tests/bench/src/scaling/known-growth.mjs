@@ -19,13 +19,13 @@ const causes = [
   },
   {
     // All receivers share the process, and there are 14.5 times as many.
-    guard: 100,
+    guard: 40,
     cases: ['peers: `HearsayNode.announce`', 'peers: `HearsayNode.broadcast`'],
   },
   {
     // It only copies an array. At the usual size, that takes 2 ns for a key. At the large size, V8 maps fresh pages for
     // each result, whose faults take 30 ns for a key. Sorting or visiting the entries would take ten times as long.
-    guard: 300,
+    guard: 148,
     cases: ['keys: `KvStore.keys`'],
   },
 ]

@@ -21,8 +21,8 @@ const SMALLEST = 3
 const MOST_EXCESS = 2
 /** Cache misses alone can cause an excess of 4. A pass over the collection causes one of about {@link FACTOR}. */
 const GUARDED_EXCESS = 6
-/** Page faults and garbage collection can triple a turn. The guard is half of a probe's timeout. */
-const TURN_AIM = { most: 50e6, guard: 250e6, isAbsolute: true }
+/** A garbage collection can fall into the turn of any case. The guard is half of a probe's timeout. */
+const TURN_AIM = { most: 50e6, guard: 250e6, noise: 125e6, isAbsolute: true }
 /** CPU time for all rounds of an operation on a whole collection. If its first call takes longer, that is the figure. */
 const ROUNDS_NS = 500e6
 const pacedFigures = { cpu: { title: 'CPU', unit: 'ns/s' }, disk: { title: 'written', unit: 'B/s' } }
@@ -160,9 +160,8 @@ async function pacedRows(sides, { operation }, figures, { settleS, windowS }) {
 /** Adds the growth and its aim. Aims apply only to the full sizes. */
 function withGrowth(row, quick) {
   const expected = row.isWhole ? FACTOR : 1
-  const aim = quick
-    ? undefined
-    : { most: MOST_EXCESS * expected, guard: knownGuardOf(row) ?? GUARDED_EXCESS * expected }
+  const most = MOST_EXCESS * expected
+  const aim = quick ? undefined : { most, noise: most, guard: knownGuardOf(row) ?? GUARDED_EXCESS * expected }
   return { ...row, ours: row.large, ratio: row.large / row.small, expected, aim }
 }
 

@@ -36,7 +36,7 @@ const linesOf = (rows) => [
     String(expected),
     turn === undefined ? '–' : amount(turn, 'ns'),
     formatAim({ unit, ratio, aim }),
-    verdictOf({ unit, ours, ratio, aim }),
+    verdictOf({ name, operation, unit, ours, ratio, aim }),
   ]),
 ]
 

@@ -11,7 +11,7 @@ const HOSTS = 3
 /** A burst blocks the caller's event loop. On a busy machine, it would be declared dead, or its calls time out. */
 const BURST_SETTINGS = { tuning: { probe: { intervalMs: 0 } }, callTimeoutMs: 300_000 }
 /** Thirty hosts share the machine's cores and caches. A call that involved every host would take ten times as long. */
-const FIRST_CALL_AIM = { most: 2, guard: 4.5 }
+const FIRST_CALL_AIM = { most: 2, guard: 2.5 }
 /**
  * With 64 calls in flight, a host has about 20 keys for one commit, which is too few for the aim. The guard is the best
  * that a commit for each key has reached.
