@@ -5,7 +5,7 @@
 import type { Socket } from 'node:net'
 import { nodeClock } from '@hearsay/runtime/internal'
 import { Frame, type LinkListener } from './link.ts'
-import { clientOf, type Opening } from './opening.ts'
+import { clientOf, type Opening, readGreeting } from './opening.ts'
 import type { Pool, PooledLink } from './pool.ts'
 import { isLastAllowed, markHeadersSent, reset } from './system.ts'
 import { closeSoon, fieldLines, reject, type Visitor } from './visitor.ts'
@@ -80,7 +80,7 @@ export class EntryEnd implements LinkListener {
 
   frame(type: number, body: Buffer): void {
     if (type === Frame.greeting) {
-      this.#link!.owner = JSON.parse(body.toString())
+      this.#link!.owner = readGreeting(body)
       return
     }
     if (type === Frame.refused && this.#unaccepted) return this.#retry()
@@ -94,7 +94,7 @@ export class EntryEnd implements LinkListener {
     else if (type === Frame.tunnel) this.#beginTunnel()
     else if (type === Frame.end && this.#isTunnel) this.#visitor.socket.end()
     else if (type === Frame.end || type === Frame.closed) this.#close(type === Frame.end)
-    else if (type !== Frame.accepted) throw new Error('a frame has an unexpected type')
+    else if (type !== Frame.accepted) this.#link!.fail()
   }
 
   drained(): void {
@@ -197,7 +197,8 @@ export class EntryEnd implements LinkListener {
   }
 
   #beginTunnel(): void {
-    if (this.#visitor.response) throw new Error("the owner has an upgrade listener that the entry's server lacks")
+    // The owner has an upgrade listener that the entry's server lacks.
+    if (this.#visitor.response) return this.#link!.fail()
     this.#isTunnel = true
     this.#host.tunnels.add(this.#visitor.socket)
     if (this.#hasRequestEnded) this.#pipeTunnel()

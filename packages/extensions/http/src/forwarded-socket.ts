@@ -204,11 +204,15 @@ export class ForwardedSocket extends Duplex {
 }
 
 /** Returns the members of a `TLSSocket` that describe its session. */
-function tlsMembers({ protocol, cipher, certificate, ...fields }: ClientTls): object {
+function tlsMembers(tls: ClientTls): object {
+  const { authorized, authorizationError, servername, alpnProtocol, protocol, cipher, certificate } = tls
   const parse = (): X509Certificate | undefined =>
     certificate === undefined ? undefined : new X509Certificate(Buffer.from(certificate, 'base64'))
   return {
-    ...fields,
+    authorized,
+    authorizationError,
+    servername,
+    alpnProtocol,
     encrypted: true,
     getProtocol: () => protocol,
     getCipher: () => cipher,

@@ -34,7 +34,6 @@ const MAX_FRAME_BYTES = 1024 * 1024
 const noBytes = Buffer.alloc(0)
 
 export interface LinkListener {
-  /** If it throws, the link is destroyed. */
   frame(type: number, body: Buffer): void
   drained(): void
   /** Called at most once, and never after {@link Link.destroy} or {@link Link.end}. */
@@ -56,12 +55,16 @@ export class Link {
     stream.on('data', (chunk: Buffer) => {
       try {
         this.#read(chunk)
-      } catch {
-        this.#lose()
+      } catch (error) {
+        this.fail()
+        // The application's listeners run in this call. What they throw is uncaught, as on a direct connection.
+        process.nextTick(() => {
+          throw error
+        })
       }
     })
     stream.on('drain', () => this.listener.drained())
-    stream.on('end', this.#lose).on('error', this.#lose).on('close', this.#lose)
+    for (const event of ['end', 'error', 'close']) stream.on(event, () => this.fail())
   }
 
   get isOpen(): boolean {
@@ -111,13 +114,14 @@ export class Link {
     this.#stream.destroy()
   }
 
-  readonly #flush = (): void => this.#stream.uncork()
-
-  readonly #lose = (): void => {
+  /** Destroys the link, and tells the listener. */
+  fail(): void {
     const { listener } = this
     this.destroy()
     listener.lost()
   }
+
+  readonly #flush = (): void => this.#stream.uncork()
 
   #read(chunk: Buffer): void {
     const bytes = this.#partial.length > 0 ? Buffer.concat([this.#partial, chunk]) : chunk
@@ -138,7 +142,7 @@ export class Link {
         at += HEADER_BYTES
         continue
       }
-      if (length > MAX_FRAME_BYTES) throw new RangeError('the frame is too long')
+      if (length > MAX_FRAME_BYTES) return this.fail()
       const end = at + HEADER_BYTES + length
       if (end > bytes.length) break
       this.listener.frame(type, length === 0 ? noBytes : bytes.subarray(end - length, end))

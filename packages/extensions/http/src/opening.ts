@@ -38,6 +38,26 @@ export interface ClientTls {
   readonly certificate: string | undefined
 }
 
+/** Returns `undefined` if the frame is malformed. */
+export function readOpening(body: Buffer): Opening | undefined {
+  const opening = parse(body)
+  return typeof opening.key === 'string' && opening.client ? (opening as unknown as Opening) : undefined
+}
+
+/** Returns `undefined` if the frame is malformed. */
+export function readGreeting(body: Buffer): Greeting | undefined {
+  const { member, instance } = parse(body)
+  return typeof member === 'string' && typeof instance === 'string' ? { member, instance } : undefined
+}
+
+function parse(body: Buffer): Record<string, unknown> {
+  try {
+    return Object(JSON.parse(body.toString()))
+  } catch {
+    return {}
+  }
+}
+
 const clients = new WeakMap<Socket, Client>()
 
 export const clientOf = (socket: Socket): Client => clients.getOrInsertComputed(socket, describe)

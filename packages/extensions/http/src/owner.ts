@@ -2,7 +2,7 @@
 import { backgroundClock } from '@hearsay/runtime/internal'
 import { ForwardedSocket, type SocketPeer } from './forwarded-socket.ts'
 import { Frame, type Link, type LinkListener } from './link.ts'
-import type { Opening } from './opening.ts'
+import { type Opening, readOpening } from './opening.ts'
 
 /** How long a client has to read what was written before the application destroyed its connection. */
 const LINGER_MS = 1000
@@ -40,16 +40,16 @@ export class OwnerEnd implements LinkListener, SocketPeer {
   }
 
   frame(type: number, body: Buffer): void {
-    if (type === Frame.open && !this.#exchange) return this.#open(JSON.parse(body.toString()))
+    if (type === Frame.open && !this.#exchange) return this.#open(readOpening(body))
     const exchange = this.#exchange
-    if (!exchange) throw new Error('a frame has arrived outside of an exchange')
+    if (!exchange) return this.#link.fail()
     if (type === Frame.data) {
       if (!exchange.socket.receive(body)) this.#link.pause()
     } else if (type === Frame.end) exchange.socket.push(null)
     else if (type === Frame.requestEnd) {
       exchange.hasRequestEnded = true
       this.#releaseIfOver()
-    } else throw new Error('a frame has an unexpected type')
+    } else this.#link.fail()
   }
 
   drained(): void {
@@ -91,7 +91,8 @@ export class OwnerEnd implements LinkListener, SocketPeer {
     this.#endResponse(Frame.closed)
   }
 
-  #open(opening: Opening): void {
+  #open(opening: Opening | undefined): void {
+    if (!opening) return this.#link.fail()
     if (!this.#host.owns(opening.key)) return this.#refuse()
     const socket = new ForwardedSocket(opening, this)
     this.#hasServed = true

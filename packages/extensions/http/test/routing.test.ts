@@ -4,6 +4,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { createServer as createHttp2Server } from 'node:http2'
 import { text } from 'node:stream/consumers'
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { defineStream } from '@hearsay/node'
 import { describe, expect, it, vi } from 'vitest'
 import { routeToOwner } from '../src/index.ts'
 import { urlOf } from '../src/request-url.ts'
@@ -76,7 +77,7 @@ it.each([
   expect(members.warnings).toMatchObject([[expect.any(String), { code: 'HEARSAY_HTTP_NOT_ROUTED' }]])
 })
 
-it('responds with 503 and warns if the owner routes no server', async () => {
+it('responds with 503 and warns if no stream to the owner can be opened', async () => {
   await using members = new Members(echo)
   const entry = await members.add('entry', { joins: false })
   const open = vi.spyOn(entry.ring, 'stream').mockReturnValue({ open: () => Promise.reject(new Error('no handler')) })
@@ -205,6 +206,18 @@ it("lets the owner's application lift the server's timeout for its request", asy
   lifted.response.end('done')
   await lifted.client.sees('done')
 })
+
+it.each(['02 00000001 7b', '02 00000002 7b7d', '02 ffffffff', '00 00000001 00', '63 00000000'])(
+  'closes a stream with the malformed frame %s, and goes on serving',
+  async (hex) => {
+    await using members = new Members(echo)
+    const { entry } = await members.pair()
+    const stream = await entry.node.stream(defineStream('hearsay.http:rooms')).open('owner')
+    stream.resume().write(hex.replaceAll(' ', ''), 'hex')
+    await new Promise((resolve) => stream.on('close', resolve))
+    expect(await call(entry, '/rooms/a')).toBe('[owner]')
+  },
+)
 
 it('throws for a mistaken call, and leaves the server as it was', async () => {
   await using members = new Members(echo)
