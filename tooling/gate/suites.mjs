@@ -125,6 +125,7 @@ const nightly = [
     inFull({ name: 'rooms in a browser', run: 'npx vitest run --root tests/programs/browser/rooms' }),
     bench('gossip settings beside dskit', '--gossip --quick'),
     bench('streams beside TLS', '--streams --quick'),
+    bench('HTTP routing beside proxies', '--http --quick'),
     bench('failover beside memberlist', '--failover --quick'),
     { name: 'demo in a terminal', run: 'node tests/programs/terminal/demo.mjs', shown: 25 },
     { name: 'socket tests on a Mac-like network', run: 'node tests/install/platforms/socket-tests.mjs' },

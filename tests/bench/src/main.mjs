@@ -19,6 +19,7 @@
 //   npm run bench -- --messaging [--only requests] [--quick] [--json] [--write]
 //   npm run bench -- --messaging --only objects [--ours] [--profile DIR]
 //   npm run bench -- --streams [--quick] [--json] [--write] [--profile DIR]
+//   npm run bench -- --http [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --sharding [--only deploy] [--quick] [--json] [--write]
 //   npm run bench -- --cost [--only registers] [--quick] [--json] [--write] [--keys 20000] [--profile DIR]
 //   npm run bench -- --propagation [--only registrations,mimir] [--quick] [--json] [--write]
@@ -36,6 +37,7 @@ import { growth } from './growth.mjs'
 import { assertGuardsHold, countUnrecorded, missedAims, resultsOf } from './guards.mjs'
 import { handover } from './handover/main.mjs'
 import { heap } from './heap/main.mjs'
+import { http } from './http/main.mjs'
 import { largeState } from './large-state.mjs'
 import { leaveCost } from './leave.mjs'
 import { map } from './map/main.mjs'
@@ -91,7 +93,7 @@ const suitesByOption = {
   commit: ['propagation', 'release'],
   keys: ['cost'],
   checkout: ['change-path', 'start'],
-  profile: ['propagation', 'messaging', 'cost', 'scaling', 'handover', 'map', 'quorum', 'heap', 'streams'],
+  profile: ['propagation', 'messaging', 'cost', 'scaling', 'handover', 'map', 'quorum', 'heap', 'streams', 'http'],
 }
 
 const goSides = {}
@@ -142,6 +144,7 @@ async function runSuite(options) {
   if (options.scaling) return scaling(options)
   if (options.messaging) return messaging(options)
   if (options.streams) return streams(options)
+  if (options.http) return http(options)
   if (options.sharding) return sharding(options)
   if (options.cost) return cost(options)
   if (options.failover) return failover(options)
@@ -212,6 +215,7 @@ function optionsOf(args) {
       scaling: { type: 'boolean', default: false },
       messaging: { type: 'boolean', default: false },
       ours: { type: 'boolean', default: false },
+      http: { type: 'boolean', default: false },
       streams: { type: 'boolean', default: false },
       sharding: { type: 'boolean', default: false },
       cost: { type: 'boolean', default: false },

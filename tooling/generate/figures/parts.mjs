@@ -45,6 +45,7 @@ export const parts = [
   realTime('quorum', 'bench --quorum --write'),
   realTime('heap', 'bench --heap --write', { clock: 'simulated' }),
   realTime('streams', 'bench --streams --write'),
+  realTime('http', 'bench --http --write'),
   realTime('scaling', 'bench --scaling --write'),
   realTime('ring-growth', 'bench --growth'),
   realTime('leases', 'databases faults', { env: { HEARSAY_TEST_RUNS: 'full', HEARSAY_LEASES: 'full' } }),
