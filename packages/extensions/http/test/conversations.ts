@@ -81,7 +81,8 @@ export async function converse(
   { messages, last, ending }: Conversation,
 ): Promise<void> {
   for (const [id, each] of messages.entries()) {
-    const offers = each.manner === 'offers' && !listeners.upgrade
+    // Node.js drops what arrives together with the end of an offer, which an early reply would allow.
+    const offers = each.manner === 'offers' && !listeners.upgrade && each.reply !== 'early'
     client.send(headOf(each, id, each.manner === 'expects' ? 'Expect: 100-continue\r\n' : offers ? OFFER : ''))
     client.send(bodyOf(each))
     if (each.manner !== 'pipelines') await client.sees(`<${id}>`)
