@@ -18,7 +18,7 @@
 //   npm run bench -- --ring-stores [--json]
 //   npm run bench -- --messaging [--only requests] [--quick] [--json] [--write]
 //   npm run bench -- --messaging --only objects [--ours] [--profile DIR]
-//   npm run bench -- --streams [--quick] [--json] [--write] [--profile DIR]
+//   npm run bench -- --streams [--only transfer,bodies] [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --http [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --sharding [--only deploy] [--quick] [--json] [--write]
 //   npm run bench -- --cost [--only registers] [--quick] [--json] [--write] [--keys 20000] [--profile DIR]

@@ -14,6 +14,10 @@ const RECEIVER = 'receiver'
 /** What a file or a socket yields at a time. */
 const CHUNK = randomBytes(64 * 1024)
 const REQUEST_PAUSE_MS = 1
+const BODY = randomBytes(1_000_000)
+/** Bytes are sent as they are, whereas an object is also encoded and decoded. */
+const bodies: Readonly<Record<string, unknown>> = { bytes: BODY, object: { name: 'photo', data: BODY } }
+const lengthOf = (body: unknown): number => (body instanceof Uint8Array ? body : Object(body).data).length
 
 const { SYSTEM, KEY, CERTIFICATE = '' } = process.env
 const { cert, key, ca } = JSON.parse(CERTIFICATE)
@@ -61,6 +65,8 @@ answerLines({
   async listen() {
     node = await start(RECEIVER, [])
     node.handle('echo', (body) => body)
+    node.handle('put', lengthOf)
+    node.handle('get', (kind: string) => bodies[kind])
     node.stream(upload).handle(accept)
     const server = createServer({ cert, key, allowHalfOpen: true, noDelay: true }, accept)
     await once(server.listen(0, '127.0.0.1'), 'listening')
@@ -90,6 +96,19 @@ answerLines({
     const started = performance.now()
     await send(duplex, Number(bytes), CHUNK.subarray(0, Number(writeBytes)))
     return String(performance.now() - started)
+  },
+  /** Moves bodies in requests or in responses, one at a time. The TLS side sends as many bytes. */
+  async bodies([count, direction, kind]) {
+    if (SYSTEM === 'tls') await send(await greeted(), Number(count) * BODY.length, BODY)
+    else
+      for (let index = 0; index < Number(count); index++) {
+        const length =
+          direction === 'request'
+            ? await node.request(RECEIVER, 'put', bodies[kind!])
+            : lengthOf(await node.request(RECEIVER, 'get', kind))
+        if (length !== BODY.length) throw new Error(`${length} of ${BODY.length} bytes have arrived`)
+      }
+    return '0'
   },
   'idle-requests': ([ms]) => requestsDuring(sleep(Number(ms))),
   'busy-requests': async ([bytes]) => requestsDuring(send(await greeted(), Number(bytes))),
