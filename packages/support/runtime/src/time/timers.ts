@@ -83,14 +83,18 @@ export class TimeLimit {
    * Resolves to true if `step` completes before the deadline, and to false otherwise. Rejects if `step` rejects first.
    */
   allows(step: Promise<unknown>): Promise<boolean> {
-    const stopTimer = new AbortController()
-    const expired = pause(
-      this.timers,
-      this.atMost(Number.POSITIVE_INFINITY),
-      AbortSignal.any([stopTimer.signal, this.signal]),
-    )
-    const outcomes = [step.then(() => true), expired.then(() => false)]
-    return Promise.race(outcomes).finally(() => stopTimer.abort())
+    // An `AbortController` for the timer would cost more than many a step, since its reason has a stack trace.
+    const { promise: expired, resolve } = Promise.withResolvers<void>()
+    const stops: (() => void)[] = []
+    if (this.signal.aborted) resolve()
+    else
+      stops.push(
+        armFinite(this.timers, this.atMost(Number.POSITIVE_INFINITY), () => resolve(), true),
+        whenAborted(this.signal, () => resolve()),
+      )
+    return Promise.race([step.then(() => true), expired.then(() => false)]).finally(() => {
+      for (const stop of stops) stop()
+    })
   }
 
   /** Returns a limit that expires after `timeoutMs`, or with this one. */
