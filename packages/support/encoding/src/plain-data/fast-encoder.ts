@@ -122,11 +122,21 @@ function writeShortAscii(text: string, bytes: Uint8Array, at: number, limit: num
 
 function writeUtf8(text: string, bytes: Uint8Array, at: number, limit: number): number {
   if (at + text.length > limit) return BUFFER_FULL
-  const size = Buffer.byteLength(text)
-  const start = size < 32 ? writeToken(0xa0 | size, bytes, at, limit) : writeSize(0xd9, size, bytes, at, limit)
-  if (start < 0 || start + size > limit) return BUFFER_FULL
-  return utf8Write.call(bytes, text, start, size) === size ? start + size : DECLINED
+  // A code unit takes at most three bytes. If that many fit, the text need not be measured, which saves a native call.
+  const maxSize = at + 5 + 3 * text.length <= limit ? 3 * text.length : undefined
+  const expectedSize = maxSize === undefined ? Buffer.byteLength(text) : text.length
+  const guessedStart = at + textHeaderBytes(expectedSize)
+  if (guessedStart + expectedSize > limit) return BUFFER_FULL
+  const size = utf8Write.call(bytes, text, guessedStart, maxSize ?? expectedSize)
+  if (size < expectedSize) return DECLINED
+  const start = at + textHeaderBytes(size)
+  if (start > guessedStart) bytes.copyWithin(start, guessedStart, guessedStart + size)
+  if (size < 32) bytes[at] = 0xa0 | size
+  else writeSize(0xd9, size, bytes, at, limit)
+  return start + size
 }
+
+const textHeaderBytes = (size: number): number => (size < 32 ? 1 : size < 0x100 ? 2 : size < 0x1_0000 ? 3 : 5)
 
 function writeBytes(value: Uint8Array, bytes: Uint8Array, at: number, limit: number): number {
   const { length } = value
