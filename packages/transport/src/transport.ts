@@ -153,8 +153,10 @@ export interface TransportStream {
   receive(handler: StreamHandler): void
   /** Queues bytes for sending. Do not modify them afterwards. Ignored on a closed stream. */
   write(bytes: Uint8Array): void
-  /** @internal Like a `write` of each piece, in one system call and without a copy. */
-  writeAll?(pieces: readonly Uint8Array[]): void
+  /** @internal Like a `write` of each piece, in one system call and without a copy. Disposes of them when they are sent. */
+  readonly writeAll?: ((pieces: readonly Uint8Array[]) => void) | undefined
+  /** @internal Whether the stream keeps no reference to a received chunk, so that its handler may free it. */
+  readonly yieldsChunks?: boolean
   /** Half-closes the stream once the queued data has been sent. */
   end(): void
   /** Closes the stream without waiting for the peer, which gets an error instead of an end if data is discarded. */

@@ -5,6 +5,7 @@
  */
 
 import { type CipherGCM, createCipheriv, type DecipherGCM } from 'node:crypto'
+import { dispose, markDisposable } from '@hearsay/runtime/internal'
 import { assertBytes } from './byte-arguments.ts'
 import {
   algorithmFor,
@@ -51,7 +52,9 @@ export class BodySealer {
     this.#prepared = undefined
     increment(this.#nonce)
     cipher.setAAD(aad)
-    target.set(cipher.update(plaintext), headerBytes + CIPHERTEXT_OFFSET)
+    const ciphertext = markDisposable(cipher.update(plaintext))
+    target.set(ciphertext, headerBytes + CIPHERTEXT_OFFSET)
+    dispose(ciphertext)
     cipher.final()
     target.set(cipher.getAuthTag(), target.length - TAG_BYTES)
     return target

@@ -1,6 +1,6 @@
 /** Dials and tracks TCP connections, and wraps sockets as streams. */
 import { connect, type Socket } from 'node:net'
-import { untraced } from '@hearsay/runtime/internal'
+import { dispose, isDisposable, nodeClock, untraced } from '@hearsay/runtime/internal'
 import {
   alreadyReceiving,
   closedEarly,
@@ -99,6 +99,8 @@ export type ExplainError = (error: Error, hasReceivedData: boolean) => Error
 
 /** Maximum number of bytes that Node.js reads from a socket in one call. */
 const FULL_READ_BYTES = 65_536
+/** Time after which a run of full reads yields to the event loop. Each turn costs an acknowledgement. */
+const READ_TURN_MS = 0.5
 
 /** Time that `destroy` allows for writes over TLS, which count as queued for a few turns after they were sent. */
 const TLS_WRITE_MS = 50
@@ -106,6 +108,7 @@ const TLS_WRITE_MS = 50
 /** A {@link TransportStream} backed by a socket, which must be paused initially. */
 export class SocketStream implements TransportStream {
   readonly remote: Address
+  readonly yieldsChunks = true
   readonly #socket: Socket
   readonly #raw: Socket
   readonly #counters: Counters
@@ -156,17 +159,22 @@ export class SocketStream implements TransportStream {
     this.#handler = handler
     if (this.#closed) return queueMicrotask(() => handler.onClose(this.#outcome()))
     const socket = this.#socket
+    /** When the current run of full reads began. */
+    let startMs: number | undefined
     socket.on('data', (chunk: Uint8Array) => {
       if (socket.destroyed || this.#isClosing) return
       this.#sawData = true
       this.#counters.activity++
+      // The handler may free the chunk.
+      const isFull = chunk.length >= FULL_READ_BYTES
+      if (isFull) startMs ??= nodeClock.now()
       handler.onData(chunk)
-      // After a full read, yield to the event loop. Node.js would otherwise read up to 2 MB before polling other
-      // sockets, delaying acks.
-      if (chunk.length >= FULL_READ_BYTES) {
+      // Node.js would otherwise read up to 2 MB before polling other sockets, delaying acks.
+      if (isFull && nodeClock.now() - startMs! >= READ_TURN_MS) {
         socket.pause()
         setImmediate(() => socket.resume())
       }
+      if (!isFull || socket.isPaused()) startMs = undefined
     })
     socket.once('end', () => {
       if (socket.destroyed || this.#isClosing) return
@@ -178,6 +186,17 @@ export class SocketStream implements TransportStream {
   }
 
   write(bytes: Uint8Array): void {
+    this.#write(bytes, undefined)
+  }
+
+  writeAll(pieces: readonly Uint8Array[]): void {
+    this.#socket.cork()
+    // After an error, the operating system may not have let go of the piece yet.
+    for (const piece of pieces) this.#write(piece, isDisposable(piece) ? (error) => error || dispose(piece) : undefined)
+    this.#socket.uncork()
+  }
+
+  #write(bytes: Uint8Array, onSent: ((error?: Error | null) => void) | undefined): void {
     const socket = this.#socket
     if (socket.destroyed || socket.writableEnded || bytes.length === 0) return
     if (socket.writableLength + bytes.length > MAX_STREAM_QUEUE_BYTES) {
@@ -194,13 +213,7 @@ export class SocketStream implements TransportStream {
       this.#reset()
       return
     }
-    socket.write(bytes)
-  }
-
-  writeAll(pieces: readonly Uint8Array[]): void {
-    this.#socket.cork()
-    for (const piece of pieces) this.write(piece)
-    this.#socket.uncork()
+    socket.write(bytes, onSent)
   }
 
   end(): void {

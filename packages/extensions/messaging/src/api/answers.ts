@@ -4,7 +4,7 @@ import type { SizeLimit } from '@hearsay/encoding/plain-data'
 import { isInstance } from '@hearsay/runtime/internal'
 import { AnswerTooLarge } from '../calls/call-errors.ts'
 import { MessagingError } from '../errors.ts'
-import { BODY_TOO_LARGE, type Body, encodePooledBody } from '../wire/bodies.ts'
+import { BODY_TOO_LARGE, type Body, encodeDisposableBody, encodePooledBody } from '../wire/bodies.ts'
 import { MAX_BODY_BYTES } from '../wire/frames.ts'
 
 const answerLimit: SizeLimit = { maxBytes: MAX_BODY_BYTES, tooLarge: () => new AnswerTooLarge(BODY_TOO_LARGE) }
@@ -18,12 +18,12 @@ export const discardAnswer = (): Body => encodePooledBody(undefined)
  */
 export function encodeAnswer(answer: unknown): Body {
   try {
-    return encodePooledBody(answer, 'answer', answerLimit)
+    return encodeDisposableBody(answer, 'answer', answerLimit)
   } catch (error) {
     if (!isInstance(error, MessagingError) || isSizeProblem(error.message)) throw withRemedy(error)
   }
   try {
-    return encodePooledBody(withoutChanges(answer), 'answer', answerLimit)
+    return encodeDisposableBody(withoutChanges(answer), 'answer', answerLimit)
   } catch (error) {
     throw withRemedy(error)
   }

@@ -67,7 +67,15 @@ import type { MessagingMetrics } from '../telemetry/metrics.ts'
 import type { OpenSpan } from '../telemetry/opentelemetry.ts'
 import type { Topic, TopicDefinition } from '../topics/definition.ts'
 import { Topics } from '../topics/topics.ts'
-import { BODY_TOO_LARGE, type Body, CapturedBody, decodeBody, encodePooledBody, isBytes } from '../wire/bodies.ts'
+import {
+  BODY_TOO_LARGE,
+  type Body,
+  CapturedBody,
+  consumeBody,
+  encodeDisposableBody,
+  encodePooledBody,
+  isBytes,
+} from '../wire/bodies.ts'
 import { Format, MAX_BODY_BYTES, type RingKey } from '../wire/frames.ts'
 import type { ReceivedMessages } from '../wire/received-messages.ts'
 import { type RequestHeaders, requestHeaders } from '../wire/request-headers.ts'
@@ -505,7 +513,7 @@ export class Messaging implements MessagingMethods {
     definition?: RequestDefinition,
     ringKey?: RingKey,
   ): Promise<Answer> {
-    const encoded = body instanceof CapturedBody ? body.encoded : encodePooledBody(body)
+    const encoded = body instanceof CapturedBody ? body.encoded : encodeDisposableBody(body)
     const asking = new PendingRequest<Answer>(to, this.#failed, definition)
     const outgoing = OutgoingCall.start(to, name, encoded, headers, this.#core)
     asking.span = outgoing?.span
@@ -553,7 +561,7 @@ export class Messaging implements MessagingMethods {
     }
     const validated = { name, handler: runIfOwner, schema }
     const run = tracedHandler(name, (body, context) => {
-      const answer = this.#validation.call(validated, decodeBody(body), context as Answering)
+      const answer = this.#validation.call(validated, consumeBody(body), context as Answering)
       const encode = (context as Answering).isNotification ? discardAnswer : encodeAnswer
       return isThenable(answer) ? Promise.resolve(answer).then(encode) : encode(answer)
     })
@@ -754,7 +762,7 @@ class PendingRequest<Answer> extends Pending<Answer> implements Caller {
 
   answered(answer: Body): void {
     try {
-      const decoded = decodeBody(answer)
+      const decoded = consumeBody(answer)
       if (this.#definition) void this.#parse(this.#definition, decoded)
       else this.#succeed(decoded)
     } catch (cause) {

@@ -1,12 +1,12 @@
 /** Passes inputs to the state machine of the connections in call order, and flushes it once per event loop turn. */
 
 import type { StateMachine } from '@hearsay/runtime/internal'
-import { Driver } from '@hearsay/runtime/internal'
+import { Driver, isDisposable, markDisposable } from '@hearsay/runtime/internal'
 import type { MessagingError } from '../errors.ts'
 import type { Call } from '../sessions/call.ts'
 import type { ConnectionsEffect, ConnectionsInput } from '../sessions/inputs-effects.ts'
 import type { MessagingSystem } from '../system.ts'
-import { type Frame, withOwnBody } from '../wire/frames.ts'
+import { type Frame, hasOneReader, withOwnBody } from '../wire/frames.ts'
 import { MessageBatcher } from './message-batcher.ts'
 
 /** Maximum time that an acknowledgement is delayed while listeners catch up. */
@@ -55,7 +55,10 @@ export class ConnectionsDriver {
 
   /** Copies the body if the input will be queued, because the caller may reuse its buffer. */
   copyIfQueued<F extends Frame>(frame: F): F {
-    return this.isPerforming ? withOwnBody(frame) : frame
+    if (!this.isPerforming || (hasOneReader(frame) && isDisposable(frame.body))) return frame
+    const copy = withOwnBody(frame)
+    if (hasOneReader(copy)) markDisposable(copy.body)
+    return copy
   }
 
   /** Returns one error for all calls of a turn that fail alike, because an error uses more memory than a call. */

@@ -308,6 +308,8 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
     }
     // The handler may call other local handlers, which must not reuse the cached clock reading.
     clock.invalidate()
+    // The handler may free the body.
+    const sizeBytes = CALL_BYTES + body.bytes.length + context.headersBytes
     try {
       const answer = detached(registered.handler, body, context)
       const { ringTarget } = context
@@ -316,7 +318,6 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
         return this.#checked(call, answer)
       }
       clock.invalidate()
-      const sizeBytes = CALL_BYTES + body.bytes.length + context.headersBytes
       const outcome = this.awaitHearsayHandler(call, registered, answer, sizeBytes)
       if (ringTarget) this.#host.handling(ringTarget, outcome, context)
       return outcome

@@ -1,5 +1,5 @@
 /** One open connection: it writes the batches of a session, and counts the acknowledgements in both directions. */
-import { Fifo } from '@hearsay/runtime/internal'
+import { Fifo, markDisposable } from '@hearsay/runtime/internal'
 import type { PacketFallback } from '../telemetry/metrics.ts'
 import { BatchWriter, Flow } from '../wire/frames.ts'
 import type { ConnectionsEffect, InputOf, SendProblem } from './inputs-effects.ts'
@@ -254,7 +254,7 @@ export class Connection<Call> {
     this.#written = sequence
     this.usedAtMs = now
     this.#await({ sizeBytes: writer.length, writtenAtMs: now, sequence, call: undefined })
-    return writer.finish()
+    return markDisposable(writer.finish())
   }
 
   #await(batch: Unconfirmed<Call>): void {

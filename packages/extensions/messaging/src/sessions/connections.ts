@@ -2,9 +2,17 @@
  * The connections to all members as a state machine without I/O. A connection is opened when something is first sent to
  * a member, replaced when it breaks or stops responding, and closed when it is idle.
  */
-import type { DeadlineInput } from '@hearsay/runtime/internal'
+import { type DeadlineInput, dispose } from '@hearsay/runtime/internal'
 import type { PacketFallback } from '../telemetry/metrics.ts'
-import { BatchWriter, Flow, type FlowFrame, type Frame, MAX_CARRIED_PACKET_BYTES, readFrames } from '../wire/frames.ts'
+import {
+  BatchWriter,
+  Flow,
+  type FlowFrame,
+  type Frame,
+  isChunk,
+  MAX_CARRIED_PACKET_BYTES,
+  readFrames,
+} from '../wire/frames.ts'
 import { admittedAnswer, MAX_UNREAD_BYTES, refusalOf, trafficOf } from './admission.ts'
 import { Connection } from './connection.ts'
 import { Dialer, MAX_FRUITLESS_CONNECTIONS } from './dialer.ts'
@@ -377,6 +385,8 @@ export class Connections<Call> {
     if (hasData) connection.took(this.#now) // mutant: confirm-taken
     if (!hasData && read.packets?.some(wantsAck)) connection.tookPackets()
     if (read.packets) receivePackets(this.#effects, connection.packetAddress, read.packets)
+    // Chunks have been copied, whereas other frames are views of the batch.
+    if (!read.packets && read.frames.every(isChunk)) dispose(bytes)
     if (read.isClosing) connection.isPeerClosing = true
     if (connection.hasWork) this.#flushSoon(connection)
   }

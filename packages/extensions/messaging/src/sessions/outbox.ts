@@ -3,8 +3,8 @@
  * large frame moves to a lane (a separate queue), from which it is sent in chunks, and so do messages while the member
  * applies backpressure. Messages keep their order because they share one lane, and so do store frames.
  */
-import { Fifo } from '@hearsay/runtime/internal'
-import { BatchWriter, type Frame, frameRoom } from '../wire/frames.ts'
+import { dispose, Fifo, markDisposable } from '@hearsay/runtime/internal'
+import { BatchWriter, type Frame, frameRoom, hasOneReader } from '../wire/frames.ts'
 
 /** Target size of a batch of frames. Larger frames are split into chunks of this size. */
 export const MAX_GATHERED_BYTES = 64 * 1024
@@ -67,7 +67,7 @@ export class Segment<Call> {
 
   /** The encoded frames. No frame can be added afterwards. */
   get bytes(): Uint8Array {
-    if (this.#content instanceof BatchWriter) this.#content = this.#content.finish()
+    if (this.#content instanceof BatchWriter) this.#content = markDisposable(this.#content.finish())
     return this.#content
   }
 
@@ -146,6 +146,7 @@ export class Outbox<Call> {
     const { writer } = segment
     const before = writer && writer.length > 0 ? writer.capacity : 0
     writer?.write(frame)
+    if (hasOneReader(frame)) dispose(frame.body)
     if (call !== undefined) segment.calls.push(call)
     const costBytes = (writer ? writer.capacity - before : room) + (call === undefined ? 0 : CALL_BYTES)
     segment.costBytes += costBytes

@@ -2,8 +2,15 @@
  * The delivery state between two processes. A session outlives its connections: batches are numbered and kept
  * until acknowledged, a new connection retransmits them, and the receiver skips duplicates.
  */
-import { Fifo } from '@hearsay/runtime/internal'
-import { type ChunkFrame, encodeFrame, type Frame, type NoticeFrame, type ReceivedFrame } from '../wire/frames.ts'
+import { dispose, Fifo } from '@hearsay/runtime/internal'
+import {
+  type ChunkFrame,
+  encodeFrame,
+  type Frame,
+  isChunk,
+  type NoticeFrame,
+  type ReceivedFrame,
+} from '../wire/frames.ts'
 import { IdTable } from './id-table.ts'
 import { completes, Outbox, type Part, type Placement, Segment } from './outbox.ts'
 import { Reassembly } from './reassembly.ts'
@@ -134,6 +141,7 @@ export class Session<Call> {
         for (const call of segment.calls) calls.push(call)
         // Frees the segment's contents now, because an unanswered request keeps a reference to the segment.
         segment.calls = []
+        dispose(segment.bytes)
         segment.discard()
       }
     return calls
@@ -271,5 +279,3 @@ export class Session<Call> {
 const unqueued = <Call>(bytes: Uint8Array): Part<Call>[] => [
   { segment: new Segment('notice', bytes), bytes, chunk: undefined },
 ]
-
-const isChunk = (frame: ReceivedFrame | ChunkFrame): frame is ChunkFrame => frame.kind === 'chunk'

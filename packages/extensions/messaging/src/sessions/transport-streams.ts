@@ -2,7 +2,7 @@
  * Manages the transport streams beneath a member's connections: dials and accepts them, and frames, encrypts and
  * decrypts their batches.
  */
-import { Fifo } from '@hearsay/runtime/internal'
+import { Fifo, isDisposable } from '@hearsay/runtime/internal'
 import type { TransportStream } from '@hearsay/transport'
 import { BatchReader, BatchSealer } from '../wire/batches.ts'
 import { carriesPackets, featuresOf, Handshake, runOf } from '../wire/handshake.ts'
@@ -77,11 +77,11 @@ export class TransportStreams {
   write(id: number, batches: readonly Uint8Array[]): void {
     const open = this.#open.get(id)
     if (!open) return
-    for (const frames of batches) {
-      const batch = open.sealer.seal(frames)
-      this.#options.counters.bytesSent += batch.length
-      open.stream.write(batch)
-    }
+    const { stream, sealer } = open
+    const sealed = batches.map((frames) => sealer.seal(frames))
+    for (const { length } of sealed) this.#options.counters.bytesSent += length
+    if (stream.writeAll && sealed.some(isDisposable)) stream.writeAll(sealed)
+    else for (const batch of sealed) stream.write(batch)
   }
 
   /** Closes a stream: after pending writes if the reason is `idle`, otherwise immediately. */

@@ -3,6 +3,7 @@
  * also covers the connection, the direction and the sequence number of the batch, which prevents replay.
  */
 import { concatBytes } from '@hearsay/encoding/internal'
+import { dispose, isDisposable, markDisposable } from '@hearsay/runtime/internal'
 import { BodyOpener, BodySealer, type Encryption } from '@hearsay/wire'
 import { labelBytes } from '@hearsay/wire/internal'
 import { BATCH_HEADER_BYTES, MAX_BODY_BYTES, uint32, withHeaderRoom, writeUint32 } from './frames.ts'
@@ -86,7 +87,7 @@ export class BatchSealer {
     this.#context = new Context(sealing, sealing.isDialler)
   }
 
-  /** Builds a batch from the frames of a `BatchWriter`. */
+  /** Builds a batch from the frames of a `BatchWriter`, which it disposes of. */
   seal(frames: Uint8Array): Uint8Array {
     const { keyring, verifyOutgoing } = this.#sealing.encryption
     const key = verifyOutgoing === false ? undefined : keyring.primary
@@ -94,6 +95,8 @@ export class BatchSealer {
     const batch = key ? this.#encrypt(frames, key, context) : withHeaderRoom(frames)
     batch[0] = key ? SEALED : PLAIN
     writeUint32(batch, 1, batch.length - BATCH_HEADER_BYTES)
+    if (key || isDisposable(frames)) markDisposable(batch)
+    if (key) dispose(frames)
     return batch
   }
 
@@ -112,7 +115,7 @@ export class BatchReader {
   readonly #context: Context
   #ciphers: Ciphers | undefined
   /** The buffered start of an incomplete batch. */
-  #held = noBytes
+  #held: Uint8Array = noBytes
   #length = 0
 
   constructor(sealing: Sealing) {
@@ -127,7 +130,7 @@ export class BatchReader {
 
   /**
    * Passes the frames of each complete batch to the callback. Returns a problem for invalid input, after which the
-   * reader must not be used.
+   * reader must not be used. Disposes of `bytes`, unless frames are views of it.
    */
   read(bytes: Uint8Array, take: (frames: Uint8Array) => void): BatchProblem | undefined {
     let at = 0
@@ -147,40 +150,37 @@ export class BatchReader {
       const sizeBytes = this.#length
       this.#held = noBytes
       this.#length = 0
-      const problem = this.#deliver(batch, 0, sizeBytes, take)
-      if (problem) return problem
+      const frames = this.#open(batch, 0, sizeBytes)
+      if (typeof frames === 'string') return frames
+      if (batch[0] === SEALED) dispose(batch)
+      take(markDisposable(frames))
     }
+    let hasViews = false
     while (bytes.length - at >= BATCH_HEADER_BYTES) {
       const sizeBytes = BATCH_HEADER_BYTES + uint32(bytes, at + 1)
       if (sizeBytes > BATCH_HEADER_BYTES + MAX_BATCH_BYTES) return 'batch-too-large'
       if (at + sizeBytes > bytes.length) break
-      const problem = this.#deliver(bytes, at, sizeBytes, take)
-      if (problem) return problem
+      const frames = this.#open(bytes, at, sizeBytes)
+      if (typeof frames === 'string') return frames
+      if (bytes[at] === SEALED) markDisposable(frames)
+      else hasViews = true
+      take(frames)
       at += sizeBytes
     }
     if (at < bytes.length) this.#hold(bytes.subarray(at))
+    if (!hasViews) dispose(bytes)
     return undefined
   }
 
-  #deliver(
-    bytes: Uint8Array,
-    at: number,
-    sizeBytes: number,
-    take: (frames: Uint8Array) => void,
-  ): BatchProblem | undefined {
+  /** Returns the frames of the batch at an offset. */
+  #open(bytes: Uint8Array, at: number, sizeBytes: number): Uint8Array | BatchProblem {
+    const type = bytes[at]
     // A plain Uint8Array, because Buffer's slice() does not copy.
     const body = new Uint8Array(
       bytes.buffer,
       bytes.byteOffset + at + BATCH_HEADER_BYTES,
       sizeBytes - BATCH_HEADER_BYTES,
     )
-    const frames = this.#open(bytes[at]!, body)
-    if (typeof frames === 'string') return frames
-    take(frames)
-    return undefined
-  }
-
-  #open(type: number, body: Uint8Array): Uint8Array | BatchProblem {
     const { keyring, verifyIncoming } = this.#sealing.encryption
     const context = this.#context.next()
     if (type === SEALED) {
@@ -205,9 +205,11 @@ export class BatchReader {
     if (length > this.#held.length) {
       const start = this.#length === 0 ? bytes : this.#held
       const wantedBytes = BATCH_HEADER_BYTES + (start.length < BATCH_HEADER_BYTES ? 0 : uint32(start, 1))
-      const larger = new Uint8Array(Math.min(2 * length, wantedBytes))
+      // Not zeroed: only the first `length` bytes are read.
+      const larger = Buffer.allocUnsafeSlow(Math.min(2 * length, wantedBytes))
       larger.set(this.#held.subarray(0, this.#length))
-      this.#held = larger
+      dispose(this.#held)
+      this.#held = markDisposable(larger)
     }
     this.#held.set(bytes, this.#length)
     this.#length = length

@@ -8,6 +8,7 @@ import {
   type InvalidData,
   type SizeLimit,
 } from '@hearsay/encoding/plain-data'
+import { dispose, MIN_DISPOSABLE_BYTES, markDisposable } from '@hearsay/runtime/internal'
 import { MessagingError } from '../errors.ts'
 import { Format, MAX_BODY_BYTES } from './frames.ts'
 
@@ -57,6 +58,13 @@ export function encodePooledBody(value: unknown, what = 'body', limit: SizeLimit
   return { format: Format.data, bytes: encodePooledData(value, what, invalidArgument, limit) }
 }
 
+/** Like {@link encodePooledBody}, for a body that is queued once, after which it may be freed. */
+export function encodeDisposableBody(value: unknown, what?: string, limit?: SizeLimit): Body {
+  const body = encodePooledBody(value, what, limit)
+  if (body.format === Format.data) markDisposable(body.bytes)
+  return body
+}
+
 /** A body that was encoded when its call was made, so that retries do not see later changes to the value. */
 export class CapturedBody {
   readonly encoded: Body
@@ -81,6 +89,21 @@ export function decodeBody({ format, bytes }: Body): unknown {
   if (format === Format.bytes) return bytes
   if (format === Format.data) return decodeData(bytes, unreadable)
   throw unreadable(`the body has an unknown format (${format}). The sender runs a newer release; upgrade this member.`)
+}
+
+/**
+ * Received bodies that are alone in their buffers. They are not marked as disposable yet, because a handler may get the
+ * bytes themselves, and both keep them and respond with them.
+ */
+export const unsharedBodies: WeakSet<Uint8Array> = new WeakSet()
+
+/** Like {@link decodeBody}, for the last reader of a body. */
+export function consumeBody(body: Body): unknown {
+  const value = decodeBody(body)
+  const { format, bytes } = body
+  if (format === Format.data && bytes.length >= MIN_DISPOSABLE_BYTES && unsharedBodies.has(bytes))
+    dispose(markDisposable(bytes))
+  return value
 }
 
 /** As {@link decodeBody}, for a body between two offsets. */

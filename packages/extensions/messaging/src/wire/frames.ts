@@ -183,6 +183,8 @@ export interface ChunkFrame {
   readonly body: Uint8Array
 }
 
+export const isChunk = (frame: ReceivedFrame | ChunkFrame): frame is ChunkFrame => frame.kind === 'chunk'
+
 export interface FlowFrame {
   readonly kind: 'flow'
   readonly flow: Flow
@@ -482,6 +484,10 @@ export function withOwnBody<F extends Frame>(frame: F): F {
   const headers = headersOf(frame)
   return headers ? { ...own, headers: { ...headers, bytes: new Uint8Array(headers.bytes) } } : own
 }
+
+/** Whether a frame is queued once and handled once, unlike a message or a notification, which may be retained. */
+export const hasOneReader = (frame: Frame): frame is RequestFrame | AnswerFrame =>
+  frame.kind === 'answer' || (frame.kind === 'request' && frame.id !== 0)
 
 export const headersOf = (frame: Frame): RequestHeaders | undefined =>
   frame.kind === 'request' ? frame.headers : undefined

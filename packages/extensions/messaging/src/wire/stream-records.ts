@@ -3,6 +3,7 @@
  * with AES-256-GCM and followed by its tag. The nonce is the record's number, and the header is the associated data.
  */
 import { createCipheriv, createDecipheriv, type DecipherGCM } from 'node:crypto'
+import { dispose, markDisposable } from '@hearsay/runtime/internal'
 
 export const RecordType = { data: 0, credit: 1, end: 2, received: 3, close: 4 } as const
 
@@ -36,9 +37,9 @@ export class RecordWriter {
   encode(type: number, body: Uint8Array): Uint8Array[] {
     const header = Buffer.allocUnsafe(HEADER_BYTES)
     header.writeUIntBE(body.length, header.writeUInt8(type), 3)
-    if (!this.#key) return [Buffer.concat([header, body])]
+    if (!this.#key) return [markDisposable(Buffer.concat([header, body]))]
     const cipher = createCipheriv(CIPHER, this.#key, this.#nonces.next()).setAAD(header)
-    const encrypted = cipher.update(body)
+    const encrypted = markDisposable(cipher.update(body))
     cipher.final()
     return [header, encrypted, cipher.getAuthTag()]
   }
@@ -71,6 +72,8 @@ export class RecordReader {
       this.#missing -= piece.length
       while (this.#missing === 0) if (!this.#finishPart(take)) return false
     }
+    // Without a key, the pieces are views of the chunk.
+    if (this.#key) dispose(chunk)
     return true
   }
 
