@@ -40,7 +40,8 @@ function stage(items: Item[], { maxComparedItems = 10_000, maxHashCount = 20_000
       }
       if (bounds && reads.push({ share: KeyRanges.ofBounds(bounds).share, hashCount }) === faults.failingRead)
         throw new Error('lost')
-      return cursors.read(request)
+      // A response is a copy, and the source reuses its buffer.
+      return structuredClone(await cursors.read(request))
     },
   } as never
   const source = { prepare: async () => {}, isBehind: () => false }

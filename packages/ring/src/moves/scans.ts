@@ -9,7 +9,7 @@ import type { Handover } from '../options/handover.ts'
 import type { Batch } from './protocol.ts'
 
 /** Size at which a batch is full. A larger one would delay the requests that share its connection. */
-export const MAX_BATCH_BYTES = 128 * 1024
+export const MAX_BATCH_BYTES = 384 * 1024
 /** Maximum size of one item of a handover. It is what a response can carry. @limit */
 export const MAX_ITEM_BYTES = 20 * 1024 * 1024 - 128
 /** Maximum number of items in a batch, so that writing them does not hold up the event loop. */
@@ -17,7 +17,7 @@ export const MAX_BATCH_ITEMS = 1024
 /** The time after which a batch is sent as it is, even empty. */
 const BATCH_MS = 250
 /** How long a scan runs before it lets requests and probes in. */
-const SLICE_MS = 10
+const SLICE_MS = 2
 /** How long `read` may neither yield an item nor test a key. It is then abandoned, and the next call may begin. */
 export const HUNG_READ_MS = 60_000
 
@@ -89,6 +89,8 @@ export class Scan {
   readonly #keys: WatchedRanges
   #iterator: Iterator<unknown> | AsyncIterator<unknown> | undefined
   #out: ByteWriter | undefined
+  /** The buffer of the latest batch, which the next call of `next` may fill again. */
+  #previous: ByteWriter | undefined
   #sizes: number[] = []
   #scannedCount = 0
   /** An item that was too large to join the batch. */
@@ -121,13 +123,19 @@ export class Scan {
     return this.#limit === 0 && this.#now - this.#askedAtMs >= this.#options.maxIdleMs
   }
 
-  /** Resolves with the next items within {@link BATCH_MS}. Rejects with the error of the hook. */
+  /**
+   * Resolves with the next items within {@link BATCH_MS}. Their bytes are valid until the next call.
+   * Rejects with the error of the hook.
+   */
   async next(limit: number): Promise<Required<Omit<Batch, 'isBehind'>>> {
     const large = this.#sizes.length === 0 ? this.#large : undefined
     if (large) {
       this.#large = undefined
       return { bytes: large, sizes: [large.length], isLast: false, scannedCount: 0, stalledMs: 0 }
     }
+    this.#previous?.seek(0)
+    this.#out ??= this.#previous
+    this.#previous = undefined
     this.#limit = limit
     this.#filling ??= this.#fill().finally(() => (this.#filling = undefined))
     await new TimeLimit(this.#scans.timers, BATCH_MS).allows(this.#filling)
@@ -137,7 +145,7 @@ export class Scan {
     if (this.#failure) throw this.#failure.error
     const [sizes, scannedCount] = [this.#sizes, this.#scannedCount]
     const bytes = sizes.length > 0 ? this.#out!.since(0) : new Uint8Array()
-    if (sizes.length > 0) this.#out = undefined
+    if (sizes.length > 0) [this.#previous, this.#out] = [this.#out, undefined]
     this.#sizes = []
     this.#scannedCount = 0
     return { bytes, sizes, isLast: this.#isDone && !this.isClosed, scannedCount, stalledMs }
@@ -216,8 +224,7 @@ export class Scan {
   }
 
   #append(item: unknown): void {
-    // There is room for the item that fills the batch, so that it is encoded in place too.
-    this.#out ??= new ByteWriter(2 * MAX_BATCH_BYTES)
+    this.#out ??= new ByteWriter()
     const out = this.#out
     const start = out.size
     appendData(out, item, 'an item', invalidItem)

@@ -1,6 +1,15 @@
 /** The one way to copy: makes an instance's items of some keys include those of one source. */
 import { decodeDataRange } from '@hearsay/encoding/plain-data'
-import { codeOf, droppable, messageOf, pause, TimeLimit, whenAborted } from '@hearsay/runtime/internal'
+import {
+  codeOf,
+  dispose,
+  droppable,
+  markDisposable,
+  messageOf,
+  pause,
+  TimeLimit,
+  whenAborted,
+} from '@hearsay/runtime/internal'
 import type { KeyRanges } from '../lookup/range-set.ts'
 import { hashesOf, MAX_COMPARED_ITEMS } from './item-hashes.ts'
 import type { Layout } from './layout.ts'
@@ -173,6 +182,8 @@ export class Transfer {
     link.counters.itemsReceived += sizes.length
     link.counters.bytesReceived += bytes.length
     this.#options.onBatch(batch)
+    // The bytes were decoded from the response, and the items are copies.
+    dispose(markDisposable(bytes))
   }
 
   async #rest(startMs: number): Promise<void> {
