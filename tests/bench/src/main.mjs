@@ -236,8 +236,8 @@ function optionsOf(args) {
     if (values.write) throw new Error(`--write needs a whole run of the working tree, without --${name}`)
   }
   if (values.ours && !values.messaging) throw new Error('--ours needs --messaging')
-  // The page of the propagation has a section for each measurement.
-  if (values.write && ((values.only && !values.propagation) || values.quick))
+  // The pages of the propagation and of the handover have a section for each measurement.
+  if (values.write && ((values.only && !values.propagation && !values.handover) || values.quick))
     throw new Error('--write needs a whole run')
   const keys = values.keys === undefined ? undefined : Number(values.keys)
   if (keys !== undefined && !(Number.isInteger(keys) && keys >= 1000))

@@ -10,7 +10,7 @@ const outdir = join(import.meta.dirname, '..', '..', '.build', 'large-rings')
 const LAYOUT_COUNT = 7
 
 /** Resolves with the rows. */
-export async function largeRings(_start, { quick, flags }) {
+export async function largeRings({ quick, flags }) {
   const [startCount, seatCounts] = quick ? [6, [100]] : [30, [100, 1000]]
   const ours = await measure('current', flags, startCount, seatCounts)
   const theirs = await measure(RELEASE, flags, startCount, seatCounts)

@@ -1,18 +1,15 @@
 /** A member of an encrypted cluster: an instance of a replicated store in memory, or its caller. */
 import { randomBytes } from 'node:crypto'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { createNode, defineRequest, defineRing, type Handover } from '@hearsay/node'
-import { quantiles } from '../messaging/processes/quantiles.ts'
 import { answerLines } from '../processes/lines.ts'
 import { cpuMs } from '../processes/machine.ts'
+import { callCommands } from './calls.ts'
 
 interface Item {
   readonly key: string
-  readonly value: string | Uint8Array
+  readonly value: unknown
 }
 
-/** Interval between the caller's calls, which do not wait for each other. */
-const CALL_INTERVAL_MS = 2
 const CALLED_KEYS = 1000
 
 const { SEED, CLUSTER_KEY, REPLICAS } = process.env
@@ -41,30 +38,30 @@ const handover: Handover<Item> = {
 node.rpc(put).handle((item) => void items.set(item.key, item))
 node.rpc(get).handle((key) => items.get(key) ?? null)
 
-let stopCalls: (() => Promise<number[]>) | undefined
-
-/** Alternates quorum writes and reads until `signal` aborts. Resolves with their latencies in milliseconds. */
-async function call(signal: AbortSignal): Promise<number[]> {
-  const latencies: Promise<number>[] = []
-  for (let count = 0; !signal.aborted; count++) {
-    const [key, startMs] = [`${count % CALLED_KEYS}/called`, performance.now()]
-    const done =
-      count % 2 ? ring.rpc(get).quorum(key, key, { op: 'read' }) : ring.rpc(put).quorum(key, { key, value: key })
-    latencies.push(done.then(() => performance.now() - startMs))
-    await sleep(CALL_INTERVAL_MS)
-  }
-  return Promise.all(latencies)
+const text = (length: number): string => randomBytes(length / 2).toString('hex')
+const values: Readonly<Record<string, (bytes: number) => unknown>> = {
+  text,
+  bytes: randomBytes,
+  /** An order, whose lines take about 70 bytes each. */
+  record: (bytes) => ({
+    createdAt: new Date(),
+    lines: Array.from({ length: bytes / 70 }, (_, id) => ({
+      id,
+      name: `Größe ${text(16)}`,
+      price: id + 0.5,
+      tags: ['new', text(8)],
+    })),
+  }),
 }
 
 answerLines({
   address: () => node.address,
   cpu: () => String(cpuMs()),
-  /** Stores items locally. Small values are strings, and large ones bytes. */
-  fill([count, valueBytes]) {
-    const bytes = randomBytes(Number(valueBytes))
-    const value = bytes.length < 1000 ? bytes.toString('hex', 0, bytes.length / 2) : bytes
+  /** Stores items locally. Responds with the size of their values. */
+  fill([count, kind, valueBytes]) {
+    const value = values[kind!]!(Number(valueBytes))
     for (let index = 0; index < Number(count); index++) items.set(`${index}/item`, { key: `${index}/item`, value })
-    return 'done'
+    return String(Number(count) * Number(valueBytes))
   },
   /** Responds with what the join has copied. With `discard`, the items are decoded and not stored. */
   async join([mode]) {
@@ -79,15 +76,8 @@ answerLines({
     await ring.leave()
     return 'done'
   },
-  startCalls() {
-    const stopped = new AbortController()
-    const latencies = call(stopped.signal)
-    stopCalls = () => {
-      stopped.abort()
-      return latencies
-    }
-    return 'done'
-  },
-  /** Responds with the p99 in milliseconds. */
-  stopCalls: async () => String(quantiles(await stopCalls!())[1]),
+  ...callCommands((count) => {
+    const key = `${count % CALLED_KEYS}/called`
+    return count % 2 ? ring.rpc(get).quorum(key, key, { op: 'read' }) : ring.rpc(put).quorum(key, { key, value: key })
+  }),
 })

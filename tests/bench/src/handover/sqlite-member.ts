@@ -6,13 +6,15 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { createNode, defineRequest, defineRing, fnv1a32, type Handover } from '@hearsay/node'
 import { answerLines } from '../processes/lines.ts'
 import { cpuMs } from '../processes/machine.ts'
+import { callCommands } from './calls.ts'
 
 type Item = { key: string; value: string; version: number }
 
 const POLL_MS = 100
 
-const { SEED, CLUSTER_KEY, NAME, FOLDER } = process.env
+const { SEED, CLUSTER_KEY, NAME, FOLDER, VALUE_LENGTH } = process.env
 const put = defineRequest<Item>('put')
+const versionOf = defineRequest<string, number>('version')
 const fileOf = (name: string): string => join(FOLDER!, `${name}.db`)
 
 function openStorage() {
@@ -32,10 +34,9 @@ function openStorage() {
 let storage = openStorage()
 
 const merge = ({ key, value, version }: Item): void => void storage.upsert.run(fnv1a32(key), key, value, version)
-/** An item takes about 100 bytes when it is encoded. */
 const itemAt = (index: number, version: number): Item => ({
   key: `${index}/item`,
-  value: String(version).repeat(64),
+  value: String(version).repeat(Number(VALUE_LENGTH)),
   version,
 })
 
@@ -65,6 +66,7 @@ const node = await createNode({
 })
 const ring = node.ring(defineRing('store', { replicationFactor: 3 }))
 node.rpc(put).handle(merge)
+node.rpc(versionOf).handle((key) => Number(storage.selectVersion.get(fnv1a32(key), key)?.version ?? 0))
 
 const updatesOf = ([count, step]: readonly string[]): Item[] =>
   Array.from({ length: Number(count) }, (_, at) => itemAt(at * Number(step), 2))
@@ -110,6 +112,7 @@ answerLines({
     const { itemsReceived, repairsCompleted } = ring.moveMetrics()!
     return JSON.stringify({ bytesSent, bytesReceived, itemsReceived, repairsCompleted })
   },
+  ...callCommands((count) => ring.rpc(versionOf).quorum(`${count}/item`, `${count}/item`, { op: 'read' })),
   async leave() {
     await node.leave()
     return 'done'

@@ -21,7 +21,8 @@ const quickSize = { rounds: 3, bytes: 128 * MIB, smallWrites: 30_000, opens: 100
 /** Runs the measurements, and prints or writes a table. */
 export async function streams({ only, quick, json, write, profile }) {
   const chosen = Object.entries(sections).flatMap(([name, section]) => (!only || only.includes(name) ? section : []))
-  if (chosen.length === 0) throw new Error(`nothing is called ${only[0]}; there are ${Object.keys(sections).join(', ')}`)
+  if (chosen.length === 0)
+    throw new Error(`nothing is called ${only[0]}; there are ${Object.keys(sections).join(', ')}`)
   const size = quick ? quickSize : fullSize
   const environment = {
     node: process.versions.node,
@@ -30,7 +31,9 @@ export async function streams({ only, quick, json, write, profile }) {
     rounds: size.rounds,
   }
   const table = comparison(await measure(chosen, size, profile))
-  const rows = chosen.flatMap(({ rowsOf }) => rowsOf(table, size)).map((row) => (quick ? { ...row, aim: undefined } : row))
+  const rows = chosen
+    .flatMap(({ rowsOf }) => rowsOf(table, size))
+    .map((row) => (quick ? { ...row, aim: undefined } : row))
   if (json) for (const row of rows) console.log(JSON.stringify({ ...row, ...environment }))
   else console.log([`${about(environment)} Ratio: hearsay ÷ theirs.\n`, ...aligned(linesOf(rows), isNumber)].join('\n'))
   if (write) writePage(rows, environment)
