@@ -189,3 +189,13 @@ describe('the plain data codec', () => {
     )
   })
 })
+
+it('encodes text like the reference codec where its UTF-8 needs a longer header than its length suggests', () => {
+  for (const size of [32, 256, 65_536])
+    for (const text of [size - 2, size - 1, size].map((bytes) => `€${'a'.repeat(bytes - 3)}`)) {
+      const expected = Buffer.from(referenceEncode(text, 'text', invalid))
+      // With exactly enough capacity, the text is measured first.
+      for (const bytes of [new Uint8Array(4 * size), new Uint8Array(expected.length)])
+        expect(expected.equals(bytes.subarray(0, fastEncode(text, bytes, 0, bytes.length, 0)))).toBe(true)
+    }
+})
