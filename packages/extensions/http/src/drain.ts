@@ -1,7 +1,7 @@
 /** Stops a server without failing a request. */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type { Server, ServerResponse } from 'node:http'
-import type { Socket } from 'node:net'
+import type { Server as NetServer, Socket } from 'node:net'
 import {
   assertOptions,
   type Checks,
@@ -13,7 +13,7 @@ import {
   whenAborted,
 } from '@hearsay/runtime/internal'
 import { ForwardedSocket } from './forwarded-socket.ts'
-import { type AnyServer, assertServer, connectionEvent, isUpgraded, stopListening } from './system.ts'
+import { assertServer, connectionEvent, isUpgraded, stopListening } from './system.ts'
 
 /** Options of {@link drain}. */
 export interface DrainOptions {
@@ -53,7 +53,7 @@ interface Connection {
  * closed. Call it when the server starts, so that it knows them all. The server still serves requests that other members
  * forward to it. Throws CONFIG_INVALID.
  */
-export function drain(server: AnyServer, options: DrainOptions): Promise<void> {
+export function drain(server: NetServer, options: DrainOptions): Promise<void> {
   assertServer('drain', server)
   assertOptions(options ?? {}, checks, configError('drain'))
   const { on, timeoutMs = DEFAULT_TIMEOUT_MS } = options

@@ -1,5 +1,6 @@
 /** Intercepts the requests of a server, and decides which member serves each. */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
+import type { Server as NetServer } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { defineStream } from '@hearsay/messaging'
 import type { HearsayNode, Ring } from '@hearsay/node'
@@ -27,7 +28,7 @@ import type { Greeting } from './opening.ts'
 import { OwnerEnd, type OwnerHost } from './owner.ts'
 import { Pool } from './pool.ts'
 import { urlOf } from './request-url.ts'
-import { type AnyServer, assertServer, connectionEvent, invalidConfig } from './system.ts'
+import { assertServer, connectionEvent, invalidConfig } from './system.ts'
 import { reject, type Visitor } from './visitor.ts'
 
 /** Options of {@link routeToOwner}. */
@@ -68,7 +69,7 @@ const ignore = (): void => {}
  * key. Call it before the ring is joined and the server listens. Throws CONFIG_INVALID, or HANDLER_EXISTS if another
  * server of this node is routed by the ring.
  */
-export function routeToOwner(server: AnyServer, options: RouteOptions): void {
+export function routeToOwner(server: NetServer, options: RouteOptions): void {
   assertServer('routeToOwner', server)
   assertOptions(options, checks, configError('routeToOwner'))
   if (routed.has(server)) throw invalidConfig('routeToOwner: the server is routed already. Call it once for a server.')

@@ -6,8 +6,6 @@ import type { Duplex } from 'node:stream'
 import { shown } from '@hearsay/runtime/internal'
 
 /** Frameworks type their server as a union with those of HTTP/2, so the signatures accept any `net.Server`. */
-export type AnyServer = NetServer
-
 export function assertServer(caller: string, server: unknown): asserts server is HttpServer {
   if (server instanceof HttpServer || server instanceof HttpsServer) return
   const given = server instanceof NetServer ? 'a server of another protocol' : shown(server)
