@@ -8,7 +8,7 @@ function worldWithLog() {
   const world = new World()
   const network = world.network({ delayMs: 1 })
   const lines: string[] = []
-  const start = async (name: string, seeds: readonly Memberlist[] = []) => {
+  const start = async (name: string, seeds: readonly Memberlist[] = [], options = {}) => {
     const log = (level: string) => (text: string, fields?: { readonly members?: string }) => {
       if (text.includes('cluster')) lines.push(`${name} ${level} ${fields?.members}`)
       expect(text).toMatch(/^(?!.*cluster)|merged with .* -memberlist\.cluster-label/)
@@ -17,6 +17,7 @@ function worldWithLog() {
     const member = world.member(name, network, {
       logger,
       tuning: { ...brisk, rejoin: { ...brisk.rejoin, intervalMs: 2000 } },
+      ...options,
     })
     await world.finish(member.start())
     if (seeds.length > 0) await world.finish(member.join(seeds.map(({ address }) => address)))
@@ -72,6 +73,20 @@ it('members that start in groups or join one by one cause no cluster merge warni
   await world.finish(group[0].join([a1.address]))
   await world.pass(10_000)
   expect(a1.members()).toHaveLength(7)
+  expect(lines).toEqual([])
+})
+
+it('a member whose clock is ahead does not take the new members of a deploy for another cluster', async () => {
+  const { world, start, lines } = worldWithLog()
+  const first = await start('a1')
+  await start('a2', [first])
+  const system = world.system(3)
+  await start('ahead', [first], { system: { ...system, wallNow: () => system.wallNow() + 180_000 } })
+  await world.pass(120_000)
+  await start('new1', [first])
+  await start('new2', [first])
+  await world.pass(10_000)
+  expect(first.members()).toHaveLength(5)
   expect(lines).toEqual([])
 })
 

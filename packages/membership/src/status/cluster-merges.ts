@@ -43,6 +43,11 @@ export class ClusterMerges {
   #names: string[] = []
   #sinceMs = NEVER
   #returnedAt = Number.NEGATIVE_INFINITY
+  /**
+   * The least that the peers' clocks are ahead of `now`, since each had started when it joined. It keeps a local clock
+   * that is ahead from making the new members of a deploy look established.
+   */
+  #peerOffsetMs = Number.NEGATIVE_INFINITY
 
   constructor(context: Context) {
     this.#context = context
@@ -50,6 +55,7 @@ export class ClusterMerges {
 
   /** Records the join of a previously unknown member. */
   joined(name: string, incarnation: number, now: number): void {
+    this.#peerOffsetMs = Math.max(this.#peerOffsetMs, (startedAtMs(incarnation) ?? Number.NEGATIVE_INFINITY) - now)
     if (!this.#isOlder(incarnation, ESTABLISHED_MS, now)) return
     if (this.#sinceMs === NEVER) this.#begin(now)
     this.#count++
@@ -94,6 +100,7 @@ export class ClusterMerges {
 
   #isOlder(incarnation: number, ageMs: number, now: number): boolean {
     const startedAt = startedAtMs(incarnation)
-    return startedAt !== undefined && now + this.#context.wallOffsetMs() - startedAt >= ageMs
+    const offsetMs = Math.min(this.#context.wallOffsetMs(), this.#peerOffsetMs)
+    return startedAt !== undefined && now + offsetMs - startedAt >= ageMs
   }
 }
