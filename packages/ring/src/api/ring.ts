@@ -77,6 +77,9 @@ import { type InstanceSlot, InstanceSlots, type RingHandles } from './instance-s
 import { leaveOnDisposal, leaveRing } from './leave-within.ts'
 import { SettingsWatch } from './settings-watch.ts'
 
+/** The options of a call to replicas that need the layout of a ring with `handover`. */
+const PLACED_OPTIONS = ['everyReplica', 'onQuorum', 'hedgeAfterMs'] as const
+
 /** Options of {@link Ring.replicas}. */
 export interface ReplicaOptions {
   /** The operation to look up replicas for. Default `write`. */
@@ -627,8 +630,9 @@ export class Ring {
       const view = this.view()
       if (!this.#options.isDefined || !handover?.moves().isPlaced(view)) {
         assertCanCallReplicas(this.#options)
-        if (call.options.everyReplica)
-          throw invalidCall('rpc()', `takes everyReplica only while the ring ${this.key} has instances with handover`)
+        const placedOnly = PLACED_OPTIONS.find((name) => (call.options[name] ?? false) !== false)
+        if (placedOnly)
+          throw invalidCall('rpc()', `takes ${placedOnly} only while the ring ${this.key} has instances with handover`)
         return new EntryFanOut(call, this.#survey.of(view), entries)
       }
       this.#survey.assertHoldersAgree(view)

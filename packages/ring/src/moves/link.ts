@@ -9,6 +9,7 @@ import { Endings } from './endings.ts'
 import type { MovesHost } from './host.ts'
 import { checkedLayout, isLater, isSameVersion, type Layout, seatOf, versionOf } from './layout.ts'
 import { MissedWrites } from './missed-writes.ts'
+import { Overdue } from './overdue.ts'
 import { Placement } from './placement.ts'
 import type {
   InstanceCalls,
@@ -53,6 +54,7 @@ export class RingLink {
   readonly wishes: Map<string, () => Wish | null> = new Map()
   readonly endings: Endings
   readonly missed: MissedWrites
+  readonly overdue: Overdue = new Overdue()
   readonly waits: Waits
   readonly counters: MoveCounters = {
     movesCompleted: 0,

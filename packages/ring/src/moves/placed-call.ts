@@ -6,6 +6,7 @@ import type { Disarm } from '@hearsay/runtime'
 import { type Cancellation, codeOf, messageOf, shown } from '@hearsay/runtime/internal'
 import { type ReplicaFailure, RingError } from '../errors.ts'
 import { isMistake } from '../options/ask-instance.ts'
+import type { ItemResponse, OnQuorum } from '../requests/replica-call.ts'
 import { OUTGOING } from './holder.ts'
 import { moversOf } from './layout.ts'
 import type { RingLink } from './link.ts'
@@ -34,6 +35,10 @@ export interface PlacedRequest {
   readonly isRead: boolean
   /** Whether the call needs every replica instead of a quorum. */
   readonly needsAll: boolean
+  /** With it, each item is decided by itself. */
+  readonly onQuorum: OnQuorum | undefined
+  /** With it, only a quorum is asked at first, and the other replicas after this time or a failure. */
+  readonly hedgeAfterMs: number | undefined
   readonly startedAtMs: number
   readonly timeoutMs: number
   /** Cancels the requests. */
@@ -62,7 +67,10 @@ type Settlers = Pick<PromiseWithResolvers<PlacedResponse[]>, 'resolve' | 'reject
 interface Attempt {
   /** The ascending indexes of the items for which the outcome holds. A call without keys has the one item 0. */
   items: number[]
+  /** The items that the request had, some of which may no longer be among `items`. */
+  readonly sent: readonly number[]
   outcome: Outcome
+  answer: unknown
   /** Whether the instance is losing one of the items in a move. */
   isOutgoing: boolean
 }
@@ -77,6 +85,8 @@ class Callee {
   /** The member that runs the instance, as it was looked up in the pass `routedIn`. */
   member: string | undefined
   routedIn = 0
+  /** A hedged read first asks the replicas with the lowest ranks. */
+  rank: number | undefined
   hasAnswered = false
   answer: unknown
 
@@ -84,8 +94,8 @@ class Callee {
     this.id = id
   }
 
-  outcomeOf(item: number): Outcome | undefined {
-    for (const { items, outcome } of this.attempts) if (includesSorted(items, item)) return outcome
+  attemptOf(item: number): Attempt | undefined {
+    for (const attempt of this.attempts) if (indexOfSorted(attempt.items, item) >= 0) return attempt
     return undefined
   }
 
@@ -106,40 +116,47 @@ class Callee {
 const newCallee = (id: string): Callee => new Callee(id)
 const isStopped = ({ outcome }: Attempt): boolean => outcome === 'stopped'
 
-function includesSorted(numbers: readonly number[], wanted: number): boolean {
+function indexOfSorted(numbers: readonly number[], wanted: number): number {
+  // In a small ring, every instance gets every item.
+  if (wanted < numbers.length && numbers[wanted] === wanted) return wanted
   let low = 0
   for (let high = numbers.length; low < high;) {
     const middle = (low + high) >> 1
     if (numbers[middle]! < wanted) low = middle + 1
     else high = middle
   }
-  return low < numbers.length && numbers[low] === wanted
+  return low < numbers.length && numbers[low] === wanted ? low : -1
 }
 
 export class PlacedCall {
   // Invariants: an item is sent to an instance again only if its handler has not run, or the instance has had to copy
-  // the item's key since. The first `#metCount` of `#replicas` have a quorum.
+  // the item's key since. The first `#metCount` of `#replicas` have a quorum, or are decided.
   readonly #link: RingLink
   readonly #request: PlacedRequest
   readonly #callees = new Map<string, Callee>()
   /** In the order of their first responses. */
   readonly #responders: Callee[] = []
+  /** With `onQuorum`, whether it has been called for each item. */
+  readonly #decided: boolean[] | undefined
   #errors: Map<string, unknown> | undefined
   /** Counts the calls of `#advance`. */
   #pass = 0
   #placement: Placement | undefined
   #replicas: readonly Replicas[] = []
   #metCount = 0
+  #rankedCount = 0
   #refusalCount = 0
   #isRecovering = false
   #hasSent = false
   #hasSucceeded = false
   #disarmRetry: Disarm | undefined
+  #disarmHedge: Disarm | undefined
   #settle: Settlers | undefined
 
   constructor(link: RingLink, request: PlacedRequest) {
     this.#link = link
     this.#request = request
+    this.#decided = request.onQuorum && request.tokens!.map(() => false)
   }
 
   /** Resolves with the responses of the current replicas. Writes go on afterwards until every replica has them. */
@@ -160,6 +177,15 @@ export class PlacedCall {
     return this.#callees.values().some(({ attempts }) => attempts.some(isStopped))
   }
 
+  /** Whether all items may still reach a quorum, or with `onQuorum`, any that is undecided. */
+  get #isPossible(): boolean {
+    const decided = this.#decided
+    const mayReach = (replicas: Replicas, item: number): boolean => this.#hasQuorum(replicas, item, this.#mayRespond)
+    return decided
+      ? this.#replicas.some((replicas, item) => !decided[item] && mayReach(replicas, item))
+      : this.#replicas.every(mayReach)
+  }
+
   /** Follows the member's layout, sends what is unsent, and settles the call if it is decided. */
   #advance(): void {
     const { placement } = this.#link
@@ -170,9 +196,9 @@ export class PlacedCall {
     const leftMs = isFirst ? timeoutMs : this.#leftMs
     if (placement && placement !== this.#placement) this.#follow(placement)
     // Nothing is sent while too few replicas are running, so that the caller can safely try elsewhere.
-    const isPossible =
-      placement !== undefined && this.#replicas.every((each, item) => this.#hasQuorum(each, item, this.#mayRespond))
+    const isPossible = placement !== undefined && this.#isPossible
     if (placement && (isPossible || this.#hasSent) && leftMs >= 0) this.#sendUnsent(placement, leftMs)
+    if (!isFirst) this.#decide(this.#replicas.keys())
     if (!this.#settle || this.#succeeds()) return
     if (!isPossible || leftMs < 0) void this.#recover()
     else if (!isFirst && this.#hasStopped) this.#retrySoon()
@@ -224,7 +250,7 @@ export class PlacedCall {
   }
 
   #outcomeOf(callee: Callee, item: number): Outcome | undefined {
-    return callee.outcomeOf(this.#request.tokens ? item : 0)
+    return callee.attemptOf(this.#request.tokens ? item : 0)?.outcome
   }
 
   #memberOf(callee: Callee): string | undefined {
@@ -256,13 +282,40 @@ export class PlacedCall {
     return typeof this.#outcomeOf(callee, item) === 'object'
   }
 
+  /** Calls `onQuorum` for those of these items that have reached one. */
+  #decide(items: Iterable<number>): void {
+    const decided = this.#decided
+    if (decided === undefined) return
+    try {
+      for (const item of items) {
+        const replicas = this.#replicas[item]!
+        if (!this.#settle || decided[item] || !this.#hasQuorum(replicas, item, this.#hasResponded)) continue
+        decided[item] = true
+        this.#request.onQuorum!(item, this.#responsesOf(replicas, item))
+      }
+    } catch (error) {
+      this.#fail(error)
+    }
+    if (this.#errors) this.#reportMisses()
+  }
+
+  #responsesOf({ current }: Replicas, item: number): ItemResponse[] {
+    const responses: ItemResponse[] = []
+    for (const id of current) {
+      const attempt = this.#callee(id).attemptOf(item)
+      if (typeof attempt?.outcome === 'object' && !this.#placement!.seats.get(id)!.isLacking)
+        responses.push({ instance: id, answer: attempt.answer, index: indexOfSorted(attempt.sent, item) })
+    }
+    return responses
+  }
+
+  #isMet(item: number): boolean {
+    return this.#decided?.[item] ?? this.#hasQuorum(this.#replicas[item]!, item, this.#hasResponded)
+  }
+
   #succeeds(): boolean {
     const replicas = this.#replicas
-    while (
-      this.#metCount < replicas.length &&
-      this.#hasQuorum(replicas[this.#metCount]!, this.#metCount, this.#hasResponded)
-    )
-      this.#metCount++
+    while (this.#metCount < replicas.length && this.#isMet(this.#metCount)) this.#metCount++
     if (this.#placement === undefined || this.#metCount < replicas.length) return false
     const { seats } = this.#placement
     const isCurrent = (callee: Callee): boolean =>
@@ -278,9 +331,10 @@ export class PlacedCall {
   /** Has the replicas that an acknowledged write has not reached repair its keys. */
   #reportMisses(): void {
     const { tokens, instance, isRead } = this.#request
-    if (!this.#hasSucceeded || isRead || instance !== undefined) return
+    if (isRead || instance !== undefined) return
     for (const id of this.#errors!.keys())
       for (const [item, { current, future }] of this.#replicas.entries()) {
+        if (!this.#hasSucceeded && !this.#decided?.[item]) continue
         const outcome = this.#outcomeOf(this.#callee(id), item)
         if (outcome === 'sent' || typeof outcome === 'object' || !(current.includes(id) || future.includes(id)))
           continue
@@ -289,17 +343,22 @@ export class PlacedCall {
   }
 
   #sendUnsent(placement: Placement, leftMs: number): void {
-    const { isRead, tokens } = this.#request
+    const { isRead, tokens, hedgeAfterMs } = this.#request
+    // Any later pass follows a failure, a new layout or the hedge's timer.
+    const isHedged = hedgeAfterMs !== undefined && this.#pass === 1 && placement.copyCount > placement.quorum
+    if (isHedged) this.#disarmHedge = this.#link.host.system.arm(hedgeAfterMs, () => this.#hedge())
     const called: Callee[] = []
     for (let item = 0; item < this.#replicas.length; item++) {
       const { current, future, outgoing } = this.#replicas[item]!
-      for (const id of isRead || future === current ? current : [...new Set([...current, ...future])]) {
+      const all = isRead || future === current ? current : [...new Set([...current, ...future])]
+      for (const id of isHedged ? this.#bestQuorumOf(current) : all) {
         const callee = this.#callee(id)
         if (this.#outcomeOf(callee, item) !== undefined) continue
         // Its response could arrive after it has refilled, and would then count.
         if (isRead && placement.seats.get(id)?.isLacking) continue
         if (callee.unsent === undefined) {
-          callee.unsent = { items: [tokens ? item : 0], outcome: 'sent', isOutgoing: false }
+          const items = [tokens ? item : 0]
+          callee.unsent = { items, sent: items, outcome: 'sent', answer: undefined, isOutgoing: false }
           called.push(callee)
         } else if (tokens) callee.unsent.items.push(item)
         callee.unsent.isOutgoing ||= outgoing.includes(id)
@@ -310,6 +369,35 @@ export class PlacedCall {
     for (let at = 0; at < called.length; at++) void this.#send(placement, called[at]!, attempts[at]!, leftMs)
   }
 
+  #bestQuorumOf(replicas: readonly string[]): string[] {
+    const best = [...replicas]
+    while (best.length > quorumOf(replicas)) {
+      let worst = 0
+      for (let at = 1; at < best.length; at++) if (this.#rankOf(best[worst]!) < this.#rankOf(best[at]!)) worst = at
+      best.splice(worst, 1)
+    }
+    return best
+  }
+
+  /** Prefers this member's own instance, and then those that the call has met first, so that few requests are sent. */
+  #rankOf(id: string): number {
+    const callee = this.#callee(id)
+    if (callee.rank !== undefined) return callee.rank
+    const { host, overdue } = this.#link
+    const member = this.#memberOf(callee)
+    const order = member === host.name ? 0 : ++this.#rankedCount / (this.#rankedCount + 1)
+    const isAvailable = member !== undefined && !this.#placement!.seats.get(id)!.isLacking
+    callee.rank = isAvailable ? overdue.penaltyOf(id, this.#request.startedAtMs) + order : Number.POSITIVE_INFINITY
+    return callee.rank
+  }
+
+  #hedge(): void {
+    const { host, overdue } = this.#link
+    for (const { id, attempts } of this.#callees.values())
+      if (attempts.some(({ outcome }) => outcome === 'sent')) overdue.note(id, host.system.now())
+    this.#advance()
+  }
+
   async #send(placement: Placement, callee: Callee, attempt: Attempt, leftMs: number): Promise<void> {
     const link = this.#link
     const { id } = callee
@@ -317,13 +405,13 @@ export class PlacedCall {
       const member = this.#memberOf(callee)
       if (member === undefined) throw new RingError('INSTANCE_UNREACHABLE', `${id} was not called: it is stopped`)
       const terms = attempt.isOutgoing ? placement.version + OUTGOING : placement.version
-      callee.answer = await this.#request.send({ id, member, terms }, attempt.items, leftMs)
+      attempt.answer = await this.#request.send({ id, member, terms }, attempt.sent, leftMs)
+      callee.answer = attempt.answer
       if (!callee.hasAnswered) this.#responders.push(callee)
       callee.hasAnswered = true
       this.#errors?.delete(id)
       attempt.outcome = { epoch: placement.layout.epoch }
-      // Without a change of the layout, a response can only complete the call.
-      if (link.layout === placement.layout) return void (this.#settle && this.#succeeds())
+      if (link.layout === placement.layout) return this.#responded(attempt)
       this.#dropOutdated(id, attempt, link.layout?.lineage !== placement.layout.lineage)
     } catch (error) {
       if (isMistake(error) || codeOf(error) === 'CLOSED') return this.#fail(error)
@@ -335,6 +423,12 @@ export class PlacedCall {
     }
     this.#advance()
     if (this.#errors) this.#reportMisses()
+  }
+
+  /** Without a change of the layout, a response can only complete items. Those that remain may all be out of reach. */
+  #responded({ items }: Attempt): void {
+    this.#decide(items)
+    if (this.#settle && !this.#succeeds() && this.#decided && !this.#isPossible) this.#advance()
   }
 
   /** Resolves with whether a replica that has refused a request may accept it now. */
@@ -381,6 +475,7 @@ export class PlacedCall {
     const settle = this.#settle
     this.#settle = undefined
     this.#disarmRetry?.()
+    this.#disarmHedge?.()
     return settle
   }
 

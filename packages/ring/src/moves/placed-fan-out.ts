@@ -57,6 +57,8 @@ export class PlacedFanOut implements FanOut, Sender<PlacedTarget> {
       instance,
       isRead,
       needsAll: call.options.everyReplica === true,
+      hedgeAfterMs: call.options.hedgeAfterMs,
+      onQuorum: call.options.onQuorum,
       startedAtMs,
       timeoutMs,
       cancellation,

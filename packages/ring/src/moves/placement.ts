@@ -43,6 +43,8 @@ export class Placement {
   readonly #future: RingView
   /** The first key of each run of keys between two tokens, in ascending order. */
   #sortedStarts: Uint32Array | undefined
+  /** By the index in `#starts`. */
+  readonly #replicasByRun = new Map<number, Replicas>()
   #groups: readonly Group[] | undefined
   readonly #rangesById = new Map<string, KeyRanges>()
   #movedGroups: readonly Group[] | undefined
@@ -70,6 +72,17 @@ export class Placement {
   }
 
   replicasOf(token: number): Replicas {
+    const starts = this.#starts
+    let run = 0
+    for (let high = starts.length - 1; run < high;) {
+      const middle = (run + high + 1) >> 1
+      if (starts[middle]! <= token) run = middle
+      else high = middle - 1
+    }
+    return this.#replicasByRun.get(run) ?? this.#replicasByRun.getOrInsert(run, this.#findReplicas(token))
+  }
+
+  #findReplicas(token: number): Replicas {
     const idsIn = (view: RingView): string[] => view.preferred({ token }).map(({ id }) => id)
     const current = idsIn(this.#current)
     const future = this.#future === this.#current ? current : idsIn(this.#future)

@@ -31,7 +31,26 @@ export interface ReplicaRequestOptions {
   readonly headers?: Readonly<Record<string, string>> | undefined
 }
 
-export type CallOptions = ReplicaRequestOptions & { readonly withInstance?: boolean | undefined }
+/** A response, and the instance that gave it. */
+export interface ReplicaResponse<Answer = unknown> {
+  /** The instance's id. */
+  readonly instance: string
+  readonly answer: Answer
+}
+
+/** The response to a request of a batch, for one of its items. */
+export interface ItemResponse<Answer = unknown> extends ReplicaResponse<Answer> {
+  /** The item's index in the body that this instance received. */
+  readonly index: number
+}
+
+export type OnQuorum<Answer = unknown> = (index: number, responses: ItemResponse<Answer>[]) => void
+
+export interface CallOptions extends ReplicaRequestOptions {
+  readonly withInstance?: boolean | undefined
+  readonly onQuorum?: OnQuorum | undefined
+  readonly hedgeAfterMs?: number | undefined
+}
 
 /** The ring or shard whose replicas are called. */
 export interface ReplicaSource {

@@ -13,24 +13,34 @@ import {
 } from '@hearsay/runtime/internal'
 import { assertKnownOptions, assertValues, invalidCall } from '../arguments.ts'
 import { RingError } from '../errors.ts'
-import { type Operation, type OperationName, operationOf } from '../lookup/operations.ts'
+import { type Operation, type OperationName, operationOf, operations } from '../lookup/operations.ts'
 import { type RingKey, tokenOf } from '../lookup/ring-view.ts'
 import { type CaptureBody, DEFAULT_TIMEOUT_MS, isMistake } from '../options/ask-instance.ts'
 import type { Lane } from './call-queue.ts'
 import type { FanOut } from './fan-out.ts'
-import { type CallOptions, ReplicaCall, type ReplicaRequestOptions, type ReplicaSource } from './replica-call.ts'
+import {
+  type CallOptions,
+  type OnQuorum,
+  ReplicaCall,
+  type ReplicaRequestOptions,
+  type ReplicaResponse,
+  type ReplicaSource,
+} from './replica-call.ts'
 
 /** Options of {@link ReplicaRpc.batch}. */
-export interface BatchRequestOptions<Item> extends ReplicaRequestOptions {
+export interface BatchRequestOptions<Item, Answer = unknown> extends ReplicaRequestOptions {
   /** Returns the key of an item. */
   readonly key: (item: Item) => RingKey
-}
-
-/** A response, and the instance that gave it. */
-export interface ReplicaResponse<Answer = unknown> {
-  /** The instance's id. */
-  readonly instance: string
-  readonly answer: Answer
+  /**
+   * In a ring with `handover`, called with an item's index and its responses as soon as it has reached a quorum. An item
+   * that cannot reach one then fails the call only after the others. What it throws rejects the call. Default: none.
+   */
+  readonly onQuorum?: OnQuorum<Answer> | undefined
+  /**
+   * In a ring with `handover`, ask only a majority of each item's replicas at first, and the others after this many
+   * milliseconds or a failure. It requires `op: 'read'`, and cannot be used with `everyReplica`. Default: ask all at once.
+   */
+  readonly hedgeAfterMs?: number | undefined
 }
 
 type WithoutInstance = ReplicaRequestOptions & { readonly withInstance?: false | undefined }
@@ -63,7 +73,7 @@ export interface ReplicaRpc<Definition extends RequestDefinition> {
    */
   batch<Item extends ItemOf<RequestTypes<Definition>['bodyInput']>>(
     items: readonly Item[],
-    options: BatchRequestOptions<Item>,
+    options: BatchRequestOptions<Item, RequestTypes<Definition>['answer']>,
   ): Promise<void>
   /** With `withInstance: true`, each response names the instance that gave it. */
   all(
@@ -86,7 +96,7 @@ export interface ReplicaRpc<Definition extends RequestDefinition> {
 }
 
 const OPTIONS = ['op', 'signal', 'timeoutMs', 'headers', 'everyReplica']
-const BATCH_OPTIONS = ['key', ...OPTIONS]
+const BATCH_OPTIONS = ['key', 'onQuorum', 'hedgeAfterMs', ...OPTIONS]
 const RESPONSE_OPTIONS = ['withInstance', ...OPTIONS]
 const NO_OPTIONS = {}
 const checks = {
@@ -95,7 +105,7 @@ const checks = {
   everyReplica: flag,
   timeoutMs: must('a number of milliseconds', (value) => typeof value === 'number' && value >= 0),
 }
-const batchChecks = { key: required(callable) }
+const batchChecks = { key: required(callable), onQuorum: callable, hedgeAfterMs: checks.timeoutMs }
 
 type Work = (fanOut: FanOut) => Promise<unknown>
 
@@ -167,6 +177,9 @@ const BATCH: CallKind<readonly RingKey[], readonly unknown[]> = {
 function keysOf<Item>(items: readonly Item[], options: BatchRequestOptions<Item>): RingKey[] {
   if (!Array.isArray(items)) throw invalidCall('batch()', `takes an array of items, not ${shown(items)}`)
   assertValues('batch()', options, batchChecks)
+  const isRead = options.op === 'read' || options.op === operations.read
+  if (options.hedgeAfterMs !== undefined && (!isRead || options.everyReplica))
+    throw invalidCall('batch()', "takes hedgeAfterMs only with op: 'read' and without everyReplica")
   const keys: RingKey[] = []
   for (const item of items) keys.push(options.key(item))
   return keys
@@ -192,15 +205,15 @@ export function replicaRpc<Definition extends RequestDefinition>(
   }
 
   function startLater(operation: Operation, given: CallOptions, work: Work, weight: number): Promise<unknown> {
-    const { signal, withInstance, everyReplica, timeoutMs } = given
+    const { signal, withInstance, everyReplica, onQuorum, hedgeAfterMs, timeoutMs } = given
     const headers = given.headers?.constructor === Object ? { ...given.headers } : given.headers
     const untilMs = timeoutMs === undefined ? undefined : monitor.now() + timeoutMs
     signal?.throwIfAborted()
     return queue!.acquire(weight, timeoutMs, signal).then((lane) => {
       // The default timeout is for the replicas, which are not to blame for the length of a burst.
       const leftMs = untilMs === undefined ? DEFAULT_TIMEOUT_MS : Math.ceil(untilMs - monitor.now())
-      if (lane && leftMs > 0)
-        return start(operation, { signal, withInstance, everyReplica, headers, timeoutMs: leftMs }, work, lane, weight)
+      const options = { signal, withInstance, everyReplica, onQuorum, hedgeAfterMs, headers, timeoutMs: leftMs }
+      if (lane && leftMs > 0) return start(operation, options, work, lane, weight)
       if (lane) queue!.release(lane, weight, false)
       throw new RingError(
         'WAIT_TIMED_OUT',
