@@ -21,6 +21,30 @@ export interface Entry extends Lifetime {
   readonly value: Uint8Array | null
 }
 
+/** An entry without its key, in the compact form in which SQLite returns it. */
+export type State = readonly [
+  counter: number,
+  nonce: number,
+  extension: number,
+  deadlineMs: number | null,
+  value: Uint8Array | null,
+]
+
+/** Replicas compare items by their encoding, so the properties always have this order. */
+export const entryOf = (key: string, state: State): Entry => ({
+  key,
+  counter: state[0],
+  nonce: state[1],
+  extension: state[2],
+  deadlineMs: state[3],
+  value: state[4],
+})
+
+/** What decides between two entries of a key. Of `value`, it only matters whether that is null. */
+export interface Rank extends Omit<Lifetime, 'key'> {
+  readonly value: unknown
+}
+
 /** What an entry counts towards `maxBytes` beyond its key and its value. */
 export const ENTRY_OVERHEAD_BYTES = 64
 
@@ -36,10 +60,10 @@ export const markerOf = ({ key, counter, nonce }: Version): Entry => ({
   value: null,
 })
 
-const lifetimeOf = ({ deadlineMs }: Entry): number => deadlineMs ?? Number.MAX_SAFE_INTEGER
+const lifetimeOf = ({ deadlineMs }: Rank): number => deadlineMs ?? Number.MAX_SAFE_INTEGER
 
 /** Whether `a` replaces `b`. The marker of an expired version replaces all of its extensions. */
-export function isNewer(a: Entry | null, b: Entry | null): boolean {
+export function isNewer(a: Rank | null, b: Rank | null): boolean {
   if (a === null || b === null) return a !== null
   const byVersion = a.counter - b.counter || a.nonce - b.nonce
   const byMarker = Number(a.value === null) - Number(b.value === null) // mutant: map-marker-wins

@@ -2,7 +2,7 @@
 import { defineRequest } from '@hearsay/messaging'
 import { defineRing, type RingDefinition } from '@hearsay/ring'
 import type { RequestDefinition } from '@hearsay/runtime/internal'
-import type { Entry, Lifetime, Version } from './entry.ts'
+import type { Entry, Lifetime, State, Version } from './entry.ts'
 
 /** Maximum time from the first request of a call to the last response, in milliseconds. */
 export const CALL_MS = 30_000
@@ -10,6 +10,8 @@ export const CALL_MS = 30_000
 export const EXPIRY_GRACE_MS: number = CALL_MS + 5000
 /** How long a replica keeps a marker that all replicas have. It outlasts every call and every batch of a copy. */
 export const MARKER_DELAY_MS = 120_000
+/** A request or a response takes no further value once its values have this size. */
+export const BATCH_BYTES = 512 * 1024
 /** Number of keys in a full response to `list`. */
 export const LIST_PAGE_KEYS = 512
 
@@ -20,18 +22,29 @@ export interface Clocks {
   readonly wallMs: number
 }
 
+export interface Read extends Clocks {
+  /** One for each key, until their values have {@link BATCH_BYTES}. The caller asks for the others again. */
+  readonly states: readonly (State | null)[]
+}
+
+/** A `set` that is about to be sent. */
+export type Intent = readonly [key: string, valueBytes: number]
+
+export interface Prepared extends Clocks {
+  /** The indexes of the values for which the replica has no capacity. */
+  readonly full: readonly number[]
+  readonly maxBytes: number
+}
+
 /** An item of the handover: an entry, or the counter of the source. */
 export type Item = Entry | number
 
 export interface Protocol {
   readonly ring: RingDefinition
-  /** Returns the entry of a key. */
-  readonly read: RequestDefinition<string, Clocks & { readonly entry: Entry | null }>
-  /** The first step of a `set`, which needs no entry. `maxBytes` is set if the replica has no capacity for the value. */
-  readonly prepare: RequestDefinition<
-    { readonly key: string; readonly valueBytes: number },
-    Clocks & { readonly maxBytes: number | null }
-  >
+  /** Returns the entries of keys. */
+  readonly read: RequestDefinition<readonly string[], Read>
+  /** The first step of a `set`, which needs no entry. */
+  readonly prepare: RequestDefinition<readonly Intent[], Prepared>
   /** Merges entries, and responds when they are durable. */
   readonly merge: RequestDefinition<readonly Entry[], void>
   /** Returns the indexes of the entries that the replica has with another deadline. */

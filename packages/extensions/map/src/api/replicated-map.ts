@@ -106,8 +106,8 @@ async function start(node: Node, name: string, options: MapOptions): Promise<Rep
 /** Returns the functions that remove the handlers. */
 function serve(node: Node, protocol: Protocol, replica: Replica, sweeper: Sweeper): (() => void)[] {
   return [
-    node.rpc(protocol.read).handle((key) => replica.read(key)),
-    node.rpc(protocol.prepare).handle(({ key, valueBytes }) => replica.prepare(key, valueBytes)),
+    node.rpc(protocol.read).handle((keys) => replica.read(keys)),
+    node.rpc(protocol.prepare).handle((intents) => replica.prepare(intents)),
     node.rpc(protocol.merge).handle((entries) => replica.merge(entries)),
     node.rpc(protocol.inspect).handle((entries) => replica.inspect(entries)),
     node.rpc(protocol.settle).handle((markers) => sweeper.settled(markers)),

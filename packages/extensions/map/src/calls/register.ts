@@ -2,12 +2,21 @@
  * The calls of one key. Each first asks a quorum of its replicas, and then writes to a quorum if it has to, as in the
  * algorithm of Attiya, Bar-Noy and Dolev. A write is never repeated with another version, which could undo a later one.
  */
-import type { ReplicaResponse, ReplicaRpc, Ring, RingError } from '@hearsay/ring'
+import type { ItemResponse, ReplicaResponse, ReplicaRpc, Ring, RingError } from '@hearsay/ring'
 import { codeOf, shown } from '@hearsay/runtime/internal'
-import { type Entry, isNewer, markerOf, type Version } from '../entry.ts'
+import { type Entry, entryOf, isNewer, markerOf, type Version } from '../entry.ts'
 import { MapError } from '../errors.ts'
-import { CALL_MS, type Clocks, EXPIRY_GRACE_MS, type Protocol } from '../protocol.ts'
+import {
+  CALL_MS,
+  type Clocks,
+  EXPIRY_GRACE_MS,
+  type Intent,
+  type Prepared,
+  type Protocol,
+  type Read,
+} from '../protocol.ts'
 import type { MapSystem } from '../system.ts'
+import { Batches } from './batches.ts'
 import { type ClusterTime, clusterTime } from './cluster-time.ts'
 
 /** The difference between the only two clocks of a call from which it asks for a third, and how long it waits for that. */
@@ -38,6 +47,17 @@ const remainingMsOf = ({ entry, earliestMs }: Found): number =>
 const liveValueOf = (found: Found): Uint8Array | undefined =>
   remainingMsOf(found) > 0 ? (found.entry?.value ?? undefined) : undefined
 
+const highestCounterOf = (responses: readonly ReplicaResponse<Clocks>[]): number =>
+  responses.reduce((highest, { answer }) => Math.max(highest, answer.counter), 0)
+
+const isOmitted = ({ answer, index }: ItemResponse<Read>): boolean => index >= answer.states.length
+
+const isRefused = ({ answer, index }: ItemResponse<Prepared>): boolean => answer.full.includes(index)
+
+/** Returns the replica that has failed a write because it is full, if any. */
+const fullInstanceOf = (error: unknown): string | undefined =>
+  (error as RingError).failures?.find((each) => codeOf(Object(each.error).cause) === 'MAP_FULL')?.instance
+
 function deadlineOf({ latestMs }: Survey, ttlMs: number): number | null {
   const deadlineMs = Math.ceil(latestMs + ttlMs)
   return Number.isSafeInteger(2 * deadlineMs) ? deadlineMs : null
@@ -46,9 +66,10 @@ function deadlineOf({ latestMs }: Survey, ttlMs: number): number | null {
 export class Register {
   readonly #ring: Ring
   readonly #system: MapSystem
-  readonly #read: ReplicaRpc<Protocol['read']>
+  readonly #reads: Batches<string, Read>
+  readonly #intents: Batches<Intent, Prepared>
+  readonly #merges: Batches<Entry, void>
   readonly #prepare: ReplicaRpc<Protocol['prepare']>
-  readonly #merge: ReplicaRpc<Protocol['merge']>
   /** The highest counter that this member has used. A write that failed may be on a replica that no later one hears from. */
   #counter = 0
   /** The keys whose latest `set` by this member has failed, and may still take effect. */
@@ -58,26 +79,32 @@ export class Register {
   constructor(ring: Ring, protocol: Protocol, system: MapSystem) {
     this.#ring = ring
     this.#system = system
-    this.#read = ring.rpc(protocol.read)
+    this.#reads = new Batches(ring, protocol.read, system, { isRead: true, key: (key) => key })
+    this.#intents = new Batches(ring, protocol.prepare, system, { isRead: true, key: (intent) => intent[0] })
+    this.#merges = new Batches(ring, protocol.merge, system, {
+      key: ({ key }) => key,
+      size: ({ value }) => value?.length ?? 0,
+    })
     this.#prepare = ring.rpc(protocol.prepare)
-    this.#merge = ring.rpc(protocol.merge)
   }
 
   async get(key: string, signal?: AbortSignal): Promise<Uint8Array | undefined> {
     const found = await this.#find(key, signal)
-    await this.#writeBack(found) // mutant: map-read-repair
+    const repair = this.#writeBack(found) // mutant: map-read-repair
+    if (repair) await repair
     return liveValueOf(found)
   }
 
   async set(key: string, value: Uint8Array, ttlMs: number, signal?: AbortSignal): Promise<void> {
     const startMs = this.#system.now()
-    const body = { key, valueBytes: value.length }
-    const responses = await this.#prepare.quorum(key, body, { op: 'read', withInstance: true, signal })
-    const full = responses.find(({ answer }) => answer.maxBytes !== null)
+    const responses = await this.#intents.send([key, value.length])
+    const full = responses.find(isRefused)
     if (full) throw this.#fullError(full.instance, `has reached its maxBytes of ${full.answer.maxBytes}`)
-    const survey = await this.#surveyOf(key, responses, startMs, signal)
-    const deadlineMs = deadlineOf(survey, ttlMs)
-    await this.#replace(survey, { ...this.#nextVersion(key, survey), extension: 0, deadlineMs, value })
+    const known = this.timeOf(responses)
+    const { earliestMs, latestMs } = this.#isDisputed(known, startMs) ? await this.#askAllClocks(key, known) : known
+    const survey = { earliestMs, latestMs, startMs, signal, counter: highestCounterOf(responses) }
+    const { counter, nonce } = this.#nextVersion(key, survey)
+    await this.#replace(survey, { key, counter, nonce, extension: 0, deadlineMs: deadlineOf(survey, ttlMs), value })
   }
 
   /** A key that cannot have a value gets no marker, so that deleting unknown keys fills no memory. */
@@ -91,7 +118,10 @@ export class Register {
   async expire(key: string, ttlMs: number, signal?: AbortSignal): Promise<boolean> {
     const found = await this.#find(key, signal)
     const isLive = liveValueOf(found) !== undefined // mutant: map-expire-needs-key
-    if (!isLive) return this.#writeBack(found).then(() => false)
+    if (!isLive) {
+      await this.#writeBack(found)
+      return false
+    }
     const entry: Entry = found.entry! // mutant: map-expire-keeps-version
     await this.#write(found, { ...entry, extension: entry.extension + 1, deadlineMs: deadlineOf(found, ttlMs) })
     return true
@@ -106,28 +136,20 @@ export class Register {
 
   async #find(key: string, signal: AbortSignal | undefined): Promise<Found> {
     const startMs = this.#system.now()
-    const responses = await this.#read.quorum(key, key, { op: 'read', withInstance: true, signal })
-    let entry: Entry | null = null
-    for (const { answer } of responses) if (isNewer(answer.entry, entry)) entry = answer.entry
-    const isAgreed = responses.every(({ answer }) => !isNewer(entry, answer.entry))
-    return { ...(await this.#surveyOf(key, responses, startMs, signal)), entry, isAgreed }
+    let responses = await this.#reads.send(key)
+    if (responses.some(isOmitted)) responses = await this.#reads.sendAlone(key)
+    const entries = responses.map(({ answer, index }) => answer.states[index]! && entryOf(key, answer.states[index]))
+    const entry = entries.reduce((newest, each) => (isNewer(each, newest) ? each : newest))
+    const isAgreed = entries.every((each) => !isNewer(entry, each))
+    const known = this.timeOf(responses)
+    const { earliestMs, latestMs } = this.#isDisputed(known, startMs) ? await this.#askAllClocks(key, known) : known
+    return { earliestMs, latestMs, startMs, signal, counter: highestCounterOf(responses), entry, isAgreed }
   }
 
-  async #surveyOf(
-    key: string,
-    responses: readonly ReplicaResponse<Clocks>[],
-    startMs: number,
-    signal: AbortSignal | undefined,
-  ): Promise<Survey> {
-    const counter = Math.max(...responses.map(({ answer }) => answer.counter))
-    const time = this.timeOf(responses)
-    const isDisputed = time.latestMs - time.earliestMs > MAX_CLOCK_DIFFERENCE_MS + this.#system.now() - startMs
-    return {
-      ...(isDisputed && startMs >= this.#mayAskAllAtMs ? await this.#askAllClocks(key, time) : time),
-      startMs,
-      signal,
-      counter,
-    }
+  /** Whether a call should ask for a third clock. */
+  #isDisputed({ earliestMs, latestMs }: ClusterTime, startMs: number): boolean {
+    const excessMs = latestMs - earliestMs - MAX_CLOCK_DIFFERENCE_MS
+    return excessMs > 0 && excessMs > this.#system.now() - startMs && startMs >= this.#mayAskAllAtMs
   }
 
   /** Returns the time by the clocks of the responses, and by this member's. */
@@ -140,7 +162,7 @@ export class Register {
   /** Resolves with `known` unless all replicas respond soon. */
   #askAllClocks(key: string, known: ClusterTime): Promise<ClusterTime> {
     const options = { op: 'read', withInstance: true, everyReplica: true, timeoutMs: THIRD_CLOCK_MS } as const
-    return this.#prepare.quorum(key, { key, valueBytes: 0 }, options).then(
+    return this.#prepare.quorum(key, [], options).then(
       (responses) => this.timeOf(responses),
       () => {
         this.#mayAskAllAtMs = this.#system.now() + THIRD_CLOCK_PAUSE_MS
@@ -164,8 +186,8 @@ export class Register {
       if (entry.value !== null) doubtful.add(entry.key)
       if (doubtful.size > MAX_DOUBTFUL_KEYS) doubtful.delete(doubtful.values().next().value!)
       // Concurrent writes have all found the same free space.
-      const full = (error as RingError).failures?.find((each) => codeOf(Object(each.error).cause) === 'MAP_FULL')
-      throw full ? this.#fullError(full.instance, 'was filled by concurrent writes', { cause: error }) : error
+      const full = fullInstanceOf(error)
+      throw full === undefined ? error : this.#fullError(full, 'was filled by concurrent writes', { cause: error })
     }
   }
 
@@ -179,20 +201,22 @@ export class Register {
    * Makes sure that no later call finds an older state. An expired entry ends for good only once no extension can be in
    * flight, and only on the word of a quorum, since one replica may have missed an extension.
    */
-  async #writeBack(found: Found): Promise<void> {
+  #writeBack(found: Found): Promise<void> | undefined {
     const hasEnded = remainingMsOf(found) <= -EXPIRY_GRACE_MS // mutant: map-expiry-grace
-    if (hasEnded) await this.#write(found, markerOf(found.entry!))
-    else if (!found.isAgreed) await this.#write(found, found.entry!)
+    if (hasEnded) return this.#write(found, markerOf(found.entry!))
+    return found.isAgreed ? undefined : this.#write(found, found.entry!)
   }
 
   async #write({ startMs, signal }: Survey, entry: Entry): Promise<void> {
+    signal?.throwIfAborted()
     // After a long pause, the marker of a later deletion may be gone, and would no longer stop this entry.
-    const timeoutMs = Math.floor(startMs + CALL_MS - this.#system.now()) // mutant: map-call-limit
-    if (timeoutMs <= 0)
-      throw new MapError(
-        'TIMED_OUT',
-        `the replicas in ${this.#ring.key} took over ${CALL_MS / 1000} s. Check the members`,
-      )
-    await this.#merge.quorum(entry.key, [entry], { timeoutMs, signal })
+    const untilMs = startMs + CALL_MS // mutant: map-call-limit
+    try {
+      await this.#merges.send(entry, untilMs)
+    } catch (error) {
+      if (fullInstanceOf(error) === undefined) throw error
+      // Another entry of the batch may be the one that does not fit.
+      await this.#merges.sendAlone(entry, untilMs)
+    }
   }
 }

@@ -1,10 +1,18 @@
 /** One member's part of a map: its responses to calls, and its hooks for the ring. */
 import type { Handover, KeyRanges } from '@hearsay/ring'
 import { pause } from '@hearsay/runtime/internal'
-import { type Entry, isNewer, type Lifetime, sizeOf } from '../entry.ts'
+import { type Entry, isNewer, type Lifetime, type State, sizeOf } from '../entry.ts'
 import { MapError } from '../errors.ts'
-import { type Clocks, EXPIRY_GRACE_MS, type Item } from '../protocol.ts'
-import { PAGE_ROWS, sizeOfEntry, type Table } from '../storage/table.ts'
+import {
+  BATCH_BYTES,
+  type Clocks,
+  EXPIRY_GRACE_MS,
+  type Intent,
+  type Item,
+  type Prepared,
+  type Read,
+} from '../protocol.ts'
+import { PAGE_ROWS, sizeOfStored, type Table } from '../storage/table.ts'
 import type { MapSystem } from '../system.ts'
 
 /**
@@ -39,21 +47,30 @@ export class Replica {
   }
 
   /** A caller counts the response as a stored copy, so it waits until the entry is one. */
-  read(key: string): Promise<Clocks & { entry: Entry | null }> | (Clocks & { entry: Entry | null }) {
+  read(keys: readonly string[]): Promise<Read> | Read {
     const { table } = this
-    const response = { counter: table.counter, wallMs: this.#system.wallNow(), entry: table.get(key) }
+    const states: (State | null)[] = []
+    for (let bytes = 0; states.length < keys.length && bytes < BATCH_BYTES;) {
+      const state = table.stateOf(keys[states.length]!)
+      states.push(state)
+      bytes += state?.[4]?.length ?? 0
+    }
+    const response = { counter: table.counter, wallMs: this.#system.wallNow(), states }
     return table.committed?.then(() => response) ?? response // mutant: map-read-is-durable
   }
 
-  prepare(key: string, valueBytes: number): Clocks & { maxBytes: number | null } {
+  prepare(intents: readonly Intent[]): Prepared {
     const { table, maxBytes } = this
-    const size = sizeOf(key, valueBytes)
     const { bytes } = table.totals
-    const pageExcess = 2 * bytes < maxBytes ? 0 : table.pageBytes + size - PAGES_FACTOR * maxBytes - SPARE_PAGE_BYTES
-    const excess = Math.max(bytes + size - maxBytes, pageExcess)
-    const isFull = excess > 0 && table.sizeOf(key) < Math.min(size, excess)
+    const freePages = 2 * bytes < maxBytes ? maxBytes : PAGES_FACTOR * maxBytes + SPARE_PAGE_BYTES - table.pageBytes
+    const freeBytes = Math.min(maxBytes - bytes, freePages)
+    const full: number[] = []
+    for (const [at, [key, valueBytes]] of intents.entries()) {
+      const size = sizeOf(key, valueBytes)
+      if (size > freeBytes && sizeOfStored(key, table.find(key)) < Math.min(size, size - freeBytes)) full.push(at)
+    }
     const counter = table.counter // mutant: map-counter-outlasts-markers
-    return { counter, wallMs: this.#system.wallNow(), maxBytes: isFull ? maxBytes : null }
+    return { counter, wallMs: this.#system.wallNow(), full, maxBytes }
   }
 
   inspect(entries: readonly Lifetime[]): Clocks & { extended: number[] } {
@@ -62,29 +79,34 @@ export class Replica {
     return { counter: table.counter, wallMs: this.#system.wallNow(), extended }
   }
 
-  /** Resolves when the items are durable. */
+  /** Resolves when the items are durable. If some do not fit, it merges the others and throws. */
   merge(items: readonly Item[]): Promise<void> | undefined {
     const { table } = this
+    let isFull = false
     for (const item of items)
       if (typeof item === 'number')
         table.raiseCounter(item) // mutant: map-counter-moves
-      else this.#mergeEntry(item)
-    return table.committed // mutant: map-write-is-durable
-  }
-
-  #mergeEntry(entry: Entry): void {
-    const { table } = this
-    const old = table.get(entry.key)
-    if (!isNewer(entry, old)) return
-    const growth = sizeOfEntry(entry) - sizeOfEntry(old)
-    if (entry.value !== null && growth > 0 && table.totals.bytes + growth > HARD_LIMIT_FACTOR * this.maxBytes)
+      else if (!this.#mergeEntry(item)) isFull = true
+    if (isFull)
       throw new MapError(
         'MAP_FULL',
         `this member has ${HARD_LIMIT_FACTOR} times its maxBytes of ${this.maxBytes}. Raise it, delete keys, or add members`,
       )
+    return table.committed // mutant: map-write-is-durable
+  }
+
+  /** Returns false if the entry does not fit. */
+  #mergeEntry(entry: Entry): boolean {
+    const { table } = this
+    const { key, value } = entry
+    const old = table.find(key)
+    if (!isNewer(entry, old)) return true
+    const growth = value === null ? 0 : old ? value.length - (old.value ?? 0) : sizeOf(key, value.length)
+    if (growth > 0 && table.totals.bytes + growth > HARD_LIMIT_FACTOR * this.maxBytes) return false
     const expiryMs = entry.deadlineMs === null ? null : entry.deadlineMs + EXPIRY_GRACE_MS
-    const dueMs = entry.value === null ? this.#system.wallNow() : expiryMs
+    const dueMs = value === null ? this.#system.wallNow() : expiryMs
     table.put(entry, old, dueMs === null ? null : Math.floor(dueMs + SWEEP_SPREAD_MS * this.#system.random()))
+    return true
   }
 
   /** The counter stands for the markers that are gone: later writes must outrank those that other replicas still have. */

@@ -1,7 +1,16 @@
 /** The entries of one replica. */
 import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite'
 import { fnv1a32, type KeyRange } from '@hearsay/ring'
-import { ENTRY_OVERHEAD_BYTES, type Entry, type Lifetime, sizeOf, type Version } from '../entry.ts'
+import {
+  ENTRY_OVERHEAD_BYTES,
+  type Entry,
+  entryOf,
+  type Lifetime,
+  type Rank,
+  type State,
+  sizeOf,
+  type Version,
+} from '../entry.ts'
 import type { MapSystem } from '../system.ts'
 import { prepareSchema } from './schema.ts'
 import { Transactions } from './transactions.ts'
@@ -22,10 +31,17 @@ export interface Due extends Lifetime {
   readonly isMarker: 0 | 1
 }
 
+/** A row without its key and the bytes of its value, which a write does not need to copy. */
+export interface Stored extends Rank {
+  readonly rowid: number
+  /** The length of the value. */
+  readonly value: number | null
+}
+
 /** A place in the order of the keys: a hash, and a key with that hash. The empty key comes before all others. */
 type Position = readonly [hash: number, key: string]
 
-const ENTRY = 'key, counter, nonce, extension, deadline_ms, value'
+const LIFETIME = 'counter, nonce, extension, deadline_ms'
 const SIZE = `octet_length(key) + ifnull(length(value), 0) + ${ENTRY_OVERHEAD_BYTES}`
 const ROW = 'hash = ? AND key = ?'
 const VERSION = `${ROW} AND counter = ? AND nonce = ?`
@@ -34,13 +50,12 @@ const deleteWhere = (condition: string): string =>
    RETURNING ${SIZE}, value IS NULL`
 
 const SQL = {
-  get: `SELECT ${ENTRY} FROM entries WHERE ${ROW}`,
-  size: `SELECT ${SIZE} FROM entries WHERE ${ROW}`,
+  state: `SELECT ${LIFETIME}, value FROM entries WHERE ${ROW}`,
+  stored: `SELECT ${LIFETIME}, length(value), rowid FROM entries WHERE ${ROW}`,
   deadline: `SELECT deadline_ms FROM entries WHERE ${VERSION} AND value IS NOT NULL`,
-  put: `INSERT INTO entries (hash, ${ENTRY}, due_ms) VALUES (?, ?, ?, ?, ?, ?, ?, ?)
-    ON CONFLICT DO UPDATE SET counter = excluded.counter, nonce = excluded.nonce, extension = excluded.extension,
-      deadline_ms = excluded.deadline_ms, value = excluded.value, due_ms = excluded.due_ms, settled_at = NULL`,
-  scan: `SELECT ${ENTRY} FROM entries WHERE (hash, key) > (?, ?) AND hash <= ? ORDER BY hash, key LIMIT ${PAGE_ROWS}`,
+  insert: `INSERT INTO entries (${LIFETIME}, value, due_ms, hash, key) VALUES (?, ?, ?, ?, ?, ?, ?, ?)`,
+  update: `UPDATE entries SET (${LIFETIME}, value, due_ms, settled_at) = (?, ?, ?, ?, ?, ?, NULL) WHERE rowid = ?`,
+  scan: `SELECT ${LIFETIME}, value, key FROM entries WHERE (hash, key) > (?, ?) AND hash <= ? ORDER BY hash, key LIMIT ${PAGE_ROWS}`,
   keys: 'SELECT key FROM entries WHERE (hash, key) > (?, ?) ORDER BY hash, key LIMIT ?', // mutant: map-lists-markers
   due: `SELECT key, counter, nonce, extension, deadline_ms, value IS NULL FROM entries WHERE due_ms <= ? ORDER BY due_ms LIMIT ?`,
   postpone: `UPDATE entries SET due_ms = ? WHERE ${VERSION} AND due_ms <= ?`,
@@ -55,19 +70,11 @@ const SQL = {
   saveCounter: 'INSERT OR REPLACE INTO clock VALUES (1, ?)',
 }
 
-type EntryRow = [string, number, number, number, number | null, Uint8Array | null]
+type StoredRow = [number, number, number, number | null, number | null, number]
 
-/** Replicas compare items by their encoding, so the properties always have this order. */
-const entryOf = ([key, counter, nonce, extension, deadlineMs, value]: EntryRow): Entry => ({
-  key,
-  counter,
-  nonce,
-  extension,
-  deadlineMs,
-  value,
-})
-
-export const sizeOfEntry = (entry: Entry | null): number => (entry ? sizeOf(entry.key, entry.value?.length ?? 0) : 0)
+/** Returns what a key's entry counts towards `maxBytes`. */
+export const sizeOfStored = (key: string, stored: Stored | null): number =>
+  stored ? sizeOf(key, stored.value ?? 0) : 0
 
 export class Table {
   // Invariants: `totals` describes the rows, including uncommitted ones. `counter` is at least that of every row that
@@ -110,13 +117,14 @@ export class Table {
     return this.#row<[number]>('pages')![0]
   }
 
-  get(key: string): Entry | null {
-    const row = this.#row<EntryRow>('get', fnv1a32(key), key)
-    return row ? entryOf(row) : null
+  stateOf(key: string): State | null {
+    return (this.#sql.state.get(fnv1a32(key), key) as State | undefined) ?? null
   }
 
-  sizeOf(key: string): number {
-    return this.#row<[number]>('size', fnv1a32(key), key)?.[0] ?? 0
+  find(key: string): Stored | null {
+    const row = this.#sql.stored.get(fnv1a32(key), key) as StoredRow | undefined
+    if (row === undefined) return null
+    return { counter: row[0], nonce: row[1], extension: row[2], deadlineMs: row[3], value: row[4], rowid: row[5] }
   }
 
   /** Whether the table has this version with another deadline. */
@@ -126,14 +134,16 @@ export class Table {
   }
 
   /** Replaces `old`, which is the key's entry. The sweeper looks at the new one from `dueMs` on. */
-  put(entry: Entry, old: Entry | null, dueMs: number | null): void {
+  put(entry: Entry, old: Stored | null, dueMs: number | null): void {
     const { key, counter, nonce, extension, deadlineMs, value } = entry
     this.#transactions.write(() =>
-      this.#sql.put.run(fnv1a32(key), key, counter, nonce, extension, deadlineMs, value, dueMs),
+      old
+        ? this.#sql.update.run(counter, nonce, extension, deadlineMs, value, dueMs, old.rowid)
+        : this.#sql.insert.run(counter, nonce, extension, deadlineMs, value, dueMs, fnv1a32(key), key),
     )
     this.counter = Math.max(this.counter, counter)
-    if (old) this.#count(-1, sizeOfEntry(old), old.value === null)
-    this.#count(1, sizeOfEntry(entry), value === null)
+    if (old) this.#count(-1, sizeOfStored(key, old), old.value === null)
+    this.#count(1, sizeOf(key, value?.length ?? 0), value === null)
   }
 
   raiseCounter(counter: number): void {
@@ -146,7 +156,7 @@ export class Table {
       const page: Entry[] = []
       let bytes = 0
       for (const row of this.#sql.scan.iterate(...after, end)) {
-        page.push(entryOf(row as unknown as EntryRow))
+        page.push(entryOf(row[5] as string, row as unknown as State))
         bytes += page.at(-1)!.value?.length ?? 0
         if (bytes >= PAGE_BYTES) break
       }

@@ -21,7 +21,7 @@ describe('a replica of a map', () => {
     file.beforeCommit = () => {
       throw new Error('database or disk is full')
     }
-    const outcomes = await simulation.finish(Promise.allSettled([replica.merge([entry]), replica.read('key')]))
+    const outcomes = await simulation.finish(Promise.allSettled([replica.merge([entry]), replica.read(['key'])]))
     expect(outcomes.map(({ status }) => status)).toEqual(['rejected', 'rejected'])
   })
 
@@ -32,6 +32,6 @@ describe('a replica of a map', () => {
     const items = await Array.fromAsync(source.handover.read(KeyRanges.all) as Iterable<Item>)
     await simulation.finish(Promise.resolve(target.handover.write(items)))
     expect(target.table.totals.entries).toBe(0)
-    expect(target.prepare('key', 1).counter).toBe(entry.counter)
+    expect(target.prepare([['key', 1]]).counter).toBe(entry.counter)
   })
 })
