@@ -105,6 +105,9 @@ catalogs:
     commander:
       specifier: 15.1.0
       version: 15.1.0
+    connect-redis:
+      specifier: 11.0.0
+      version: 11.0.0
     esbuild:
       specifier: 0.28.2
       version: 0.28.2
@@ -1252,15 +1255,30 @@ importers:
       '@socket.io/redis-adapter':
         specifier: 'catalog:'
         version: 8.3.0(socket.io-adapter@2.5.9(supports-color@7.2.0))(supports-color@7.2.0)
+      '@types/express':
+        specifier: 'catalog:'
+        version: 5.0.6
+      '@types/express-session':
+        specifier: 'catalog:'
+        version: 1.19.0
       '@types/pg':
         specifier: 'catalog:'
         version: 8.23.1
       '@types/ws':
         specifier: 'catalog:'
         version: 8.18.2
+      connect-redis:
+        specifier: 'catalog:'
+        version: 11.0.0(express-session@1.19.0(supports-color@7.2.0))(redis@6.4.0(@opentelemetry/api@1.10.0))
       esbuild:
         specifier: 'catalog:'
         version: 0.28.2
+      express:
+        specifier: 'catalog:'
+        version: 5.3.0(supports-color@7.2.0)
+      express-session:
+        specifier: 'catalog:'
+        version: 1.19.0(supports-color@7.2.0)
       fastify:
         specifier: 'catalog:'
         version: 5.12.10
@@ -1276,6 +1294,9 @@ importers:
       pg:
         specifier: 'catalog:'
         version: 8.23.1
+      redis:
+        specifier: 'catalog:'
+        version: 6.4.0(@opentelemetry/api@1.10.0)
       socket.io:
         specifier: 'catalog:'
         version: 4.8.4(supports-color@7.2.0)
@@ -3485,6 +3506,13 @@ packages:
 
   confbox@0.1.8:
     resolution: {integrity: sha512-RMtmw0iFkeR4YV+fUOSucriAQNb9g8zFR52MWCtl+cCZOFRNL6zeB395vPzFhEjjn4fMxXudmELnl/KF/WrK6w==}
+
+  connect-redis@11.0.0:
+    resolution: {integrity: sha512-lVO16GY2/iNmddbOkjU7nZJtCS4ArDA+BHK+3mLVOEjcs6LyIzuDqa0EaTA7iP9eg2meLZ8uSis7byiwv+beWA==}
+    engines: {node: '>=22'}
+    peerDependencies:
+      express-session: '>=1'
+      redis: '>=5'
 
   consola@3.4.2:
     resolution: {integrity: sha512-5IKcdX0nnYavi6G7TtOhwkYzyjfJlatbjMjuLSfE2kYT5pMDOilZ4OvMhi637CcDICTmz3wARPoyhqyX1Y+XvA==}
@@ -6728,6 +6756,11 @@ snapshots:
   component-emitter@1.3.1: {}
 
   confbox@0.1.8: {}
+
+  connect-redis@11.0.0(express-session@1.19.0(supports-color@7.2.0))(redis@6.4.0(@opentelemetry/api@1.10.0)):
+    dependencies:
+      express-session: 1.19.0(supports-color@7.2.0)
+      redis: 6.4.0(@opentelemetry/api@1.10.0)
 
   consola@3.4.2: {}
 

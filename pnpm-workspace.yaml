@@ -50,6 +50,7 @@ catalog:
   # The major version that etcd3 depends on, since it takes its policies.
   cockatiel: 3.2.1
   commander: 15.1.0
+  connect-redis: 11.0.0
   esbuild: 0.28.2
   etcd3: 1.1.2
   eventsource-parser: 4.1.5

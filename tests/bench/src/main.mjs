@@ -10,6 +10,7 @@
 //   npm run bench -- --release [--only key.set,request] [--commit REF] [--quick]
 //   npm run bench -- --handover [--only throughput] [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --map [--only latency,capacity] [--quick] [--json] [--write] [--profile DIR]
+//   npm run bench -- --map-speed [--only memory,express] [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --quorum [--only redis] [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --heap [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --start [--quick] [--json] [--write] [--checkout DIR]
@@ -41,6 +42,7 @@ import { http } from './http/main.mjs'
 import { largeState } from './large-state.mjs'
 import { leaveCost } from './leave.mjs'
 import { map } from './map/main.mjs'
+import { mapSpeed } from './map-speed/main.mjs'
 import { messaging } from './messaging/main.mjs'
 import { ourSide } from './our-side.mjs'
 import { measurePackages } from './packages.mjs'
@@ -93,7 +95,7 @@ const suitesByOption = {
   commit: ['propagation', 'release'],
   keys: ['cost'],
   checkout: ['change-path', 'start'],
-  profile: ['propagation', 'messaging', 'cost', 'scaling', 'handover', 'map', 'quorum', 'heap', 'streams', 'http'],
+  profile: ['propagation', 'messaging', 'cost', 'scaling', 'handover', 'map', 'map-speed', 'quorum', 'heap', 'streams', 'http'],
 }
 
 const goSides = {}
@@ -136,6 +138,7 @@ async function runSuite(options) {
   if (options.leave) return leaveCost(options)
   if (options.handover) return handover(options)
   if (options.map) return map(options)
+  if (options['map-speed']) return mapSpeed(options)
   if (options.quorum) return quorum(options)
   if (options.heap) return heap(options)
   if (options.start) return start(options)
@@ -206,6 +209,7 @@ function optionsOf(args) {
       leave: { type: 'boolean', default: false },
       handover: { type: 'boolean', default: false },
       map: { type: 'boolean', default: false },
+      'map-speed': { type: 'boolean', default: false },
       quorum: { type: 'boolean', default: false },
       heap: { type: 'boolean', default: false },
       'change-path': { type: 'boolean', default: false },

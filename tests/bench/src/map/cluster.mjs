@@ -1,9 +1,6 @@
 // Runs the processes that hold a map.
 
 import { randomBytes } from 'node:crypto'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { startOurs } from '../our-side.mjs'
 
 const MEMBERS = 3
@@ -13,20 +10,17 @@ export class Cluster {
   members = []
   #started = []
   #key = randomBytes(32).toString('base64')
-  #folder
   #flags
 
   /** Passes three new members to `use`, and stops them afterwards. */
-  static async run({ flags, hasFiles = false }, use) {
+  static async run({ flags }, use) {
     const cluster = new Cluster()
     cluster.#flags = flags
-    if (hasFiles) cluster.#folder = mkdtempSync(join(tmpdir(), 'hearsay-map-'))
     try {
       while (cluster.members.length < MEMBERS) await cluster.add()
       return await use(cluster)
     } finally {
       await Promise.all(cluster.#started.map((child) => child.stop()))
-      if (hasFiles) rmSync(cluster.#folder, { recursive: true, force: true })
     }
   }
 
@@ -34,8 +28,7 @@ export class Cluster {
   async add() {
     const NAME = `member-${this.#started.length}`
     const SEEDS = this.members.map(({ address }) => address).join()
-    const DATA_DIR = this.#folder && join(this.#folder, NAME)
-    const child = startOurs('mapMember', { flags: this.#flags, env: { NAME, SEEDS, DATA_DIR, CLUSTER_KEY: this.#key } })
+    const child = startOurs('mapMember', { flags: this.#flags, env: { NAME, SEEDS, CLUSTER_KEY: this.#key } })
     this.#started.push(child)
     this.members.push({ ...child, address: await child.ask('address') })
     return this.members.at(-1)

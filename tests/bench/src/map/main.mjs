@@ -1,4 +1,4 @@
-// A replicated map in three processes: its slowest calls, its memory, and its calls per second.
+// A replicated map in three processes: its slowest calls and its memory.
 
 import { writeFileSync } from 'node:fs'
 import { cpus, loadavg } from 'node:os'
@@ -7,13 +7,13 @@ import { root } from '@hearsay/bootstrap/checkout.mjs'
 import { isNumber, linesOf } from '../messaging/page.mjs'
 import { ourSide } from '../our-side.mjs'
 import { aligned, markdown, withoutTargets } from '../table.mjs'
-import { capacity, churn, latency, throughput } from './measurements.mjs'
+import { capacity, churn, latency } from './measurements.mjs'
 
 const page = join(root, 'tests', 'measurements', 'map.md')
 
 /** Prints or writes the tables, and resolves with the rows. */
 export async function map({ only, quick, json, write, profile }) {
-  const all = Object.entries({ latency, capacity, churn, throughput })
+  const all = Object.entries({ latency, capacity, churn })
   const chosen = all.filter(([name]) => !only || only.includes(name))
   if (chosen.length === 0) throw new Error(`nothing is called ${only[0]}`)
   const machine = `${cpus().length} × ${cpus()[0]?.model}, with a load of ${loadavg()[0].toFixed(1)} before`
@@ -44,7 +44,7 @@ const sampleLines = (samples) => [
 function writePage(rows, samples, about) {
   const withoutIntervals = withoutTargets(linesOf(rows)).map((cells) => cells.slice(0, -1))
   const parts = [
-    '# Speed and memory of a replicated map',
+    '# Delays and memory of a replicated map',
     '',
     'Three processes in an encrypted cluster hold a map of sessions with the default options, and call it. A key has 32',
     'characters, and a value 300. The command is `npm run bench -- --map --write`, and the [method](../bench/README.md#map)',

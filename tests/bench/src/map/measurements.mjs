@@ -116,22 +116,3 @@ export function churn({ quick, flags }) {
     ]
   })
 }
-
-/** The calls of one of the three members. */
-export async function throughput({ quick, flags }) {
-  const [rounds, keyCount, roundMs] = quick ? [1, 200, 100] : [5, 10_000, 1000]
-  const rows = []
-  for (const hasFiles of [false, true])
-    await Cluster.run({ flags, hasFiles }, async (cluster) => {
-      await cluster.fill(keyCount)
-      for (const verb of ['get', 'set'])
-        for (const inFlight of [1, 64]) {
-          const rates = []
-          while (rates.length <= rounds)
-            rates.push(Number(await cluster.members[0].ask(`rate ${verb} ${inFlight} ${keyCount} ${roundMs}`)))
-          const what = `${verb}, ${inFlight} in flight, ${hasFiles ? 'in a file' : 'in memory'}`
-          rows.push({ what, unit: 'calls/s', ours: median(rates.slice(1)) })
-        }
-    })
-  return rows
-}

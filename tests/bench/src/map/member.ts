@@ -1,7 +1,7 @@
 /** A member of an encrypted cluster that holds a map of sessions and calls it, as a replica of an application does. */
 import { hash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { replicatedMap, sqliteFile } from '@hearsay/map'
+import { replicatedMap } from '@hearsay/map'
 import { createNode } from '@hearsay/node'
 import { answerLines } from '../processes/lines.ts'
 import { now } from '../processes/machine.ts'
@@ -12,10 +12,10 @@ const FILL_IN_FLIGHT = 256
 const CALL_PAUSE_MS = 2
 const CHURN_TICK_MS = 50
 
-const { SEEDS, CLUSTER_KEY, NAME, DATA_DIR } = process.env
-const cluster = { join: SEEDS ? SEEDS.split(',') : [], encryptionKeys: CLUSTER_KEY, dataDir: DATA_DIR }
+const { SEEDS, CLUSTER_KEY, NAME } = process.env
+const cluster = { join: SEEDS ? SEEDS.split(',') : [], encryptionKeys: CLUSTER_KEY }
 const node = await createNode({ name: NAME, bindAddress: '127.0.0.1', bindPort: 0, ...cluster })
-const map = await replicatedMap<string>(node, 'sessions', DATA_DIR ? { storage: sqliteFile(), mayFound: !SEEDS } : {})
+const map = await replicatedMap<string>(node, 'sessions')
 
 /** 32 characters, like an id of express-session. */
 const keyAt = (index: number | string): string => hash('md5', String(index))
@@ -83,16 +83,6 @@ answerLines({
       }
     })
     return 'done'
-  },
-  /** Responds with the calls per second. */
-  async rate([verb, inFlight, keyCount, durationMs]) {
-    const startMs = now()
-    let count = 0
-    await inParallel(Number(inFlight), async () => {
-      for (; now() - startMs < Number(durationMs); count++)
-        await calls[verb as 'get' | 'set'](randomKey(Number(keyCount)))
-    })
-    return String((count * 1000) / (now() - startMs))
   },
   startCalls: ([keyCount]) => startBackground((isStopped) => slowestMsOf(Number(keyCount), isStopped)),
   startChurn: ([perSecond, ttlMs]) =>

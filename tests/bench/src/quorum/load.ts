@@ -6,9 +6,10 @@ import { cpuMs } from '../processes/machine.ts'
 export type Call = (turn: number, worker: number) => Promise<unknown>
 
 /** Answers `run NAME IN_FLIGHT COUNT` with the calls per second, and this process's CPU time per call in nanoseconds. */
-export function serveCalls(calls: Readonly<Record<string, Call>>): void {
+export function serveCalls(calls: Readonly<Record<string, Call>>, others?: Parameters<typeof answerLines>[0]): void {
   let turn = 0
   answerLines({
+    ...others,
     async run([name, inFlight, count]) {
       const call = calls[name!]!
       const made = Number(count)

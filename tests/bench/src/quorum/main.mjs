@@ -8,8 +8,9 @@ import { root } from '@hearsay/bootstrap/checkout.mjs'
 import { bundle, profileFlags } from '../messaging/build.mjs'
 import { compare, takeTurns } from '../messaging/contest.mjs'
 import { isNumber, linesOf } from '../messaging/page.mjs'
-import { installServers, startServer, versionOf } from '../messaging/servers.mjs'
+import { versionOf } from '../messaging/servers.mjs'
 import { startChild } from '../processes/child.mjs'
+import { startRedis } from '../redis/servers.mjs'
 import { aligned, markdown, withoutTargets } from '../table.mjs'
 
 const page = join(root, 'tests', 'measurements', 'quorum.md')
@@ -95,13 +96,7 @@ async function callerCpu({ caller, rounds }) {
 }
 
 async function redis({ caller, start, started, rounds }) {
-  installServers(['redis-server'])
-  const servers = []
-  while (servers.length < 3) {
-    started.push(await startServer('redis-server'))
-    servers.push(started.at(-1).address)
-  }
-  const client = start('redis-caller', 'redis-caller', { SERVERS: servers.join() })
+  const client = start('redis-caller', 'redis-caller', { SERVERS: await startRedis(3, started) })
   const rows = []
   for (const { call, inFlight, theirs, other } of REDIS_ROWS) {
     const calls = { ours: [caller, `handover/${call}`], theirs: [client, theirs] }

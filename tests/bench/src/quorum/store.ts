@@ -17,7 +17,7 @@ export const putMany = defineRequest<Item[]>('putMany')
 export const get = defineRequest<string, Item | null>('get')
 export const count = defineRequest<void, number>('count')
 
-const KEY_COUNT = 10_000
+export const KEY_COUNT = 10_000
 const VALUE = 'v'.repeat(100)
 const keys = Array.from({ length: KEY_COUNT }, (_, index) => `${index}/item`)
 let version = 0
@@ -32,7 +32,8 @@ export const itemOf = (turn: number): Item => ({ key: keyOf(turn), value: VALUE,
 export const allItems = (): Item[] => keys.map((_, turn) => itemOf(turn))
 
 export function startNode(): Promise<HearsayNode> {
-  const { NAME, SEED, CLUSTER_KEY } = process.env
+  const { NAME, SEED, CLUSTER_KEY, DATA_DIR } = process.env
   const join = SEED ? [SEED] : []
-  return createNode({ name: NAME, bindAddress: '127.0.0.1', bindPort: 0, join, encryptionKeys: CLUSTER_KEY })
+  const cluster = { join, encryptionKeys: CLUSTER_KEY, dataDir: DATA_DIR }
+  return createNode({ name: NAME, bindAddress: '127.0.0.1', bindPort: 0, ...cluster })
 }
