@@ -95,7 +95,19 @@ const suitesByOption = {
   commit: ['propagation', 'release'],
   keys: ['cost'],
   checkout: ['change-path', 'start'],
-  profile: ['propagation', 'messaging', 'cost', 'scaling', 'handover', 'map', 'map-speed', 'quorum', 'heap', 'streams', 'http'],
+  profile: [
+    'propagation',
+    'messaging',
+    'cost',
+    'scaling',
+    'handover',
+    'map',
+    'map-speed',
+    'quorum',
+    'heap',
+    'streams',
+    'http',
+  ],
 }
 
 const goSides = {}

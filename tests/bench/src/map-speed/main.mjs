@@ -132,7 +132,11 @@ async function express({ start, startThree, started, rounds }) {
   for (const client of rounds > 1 ? [ours, theirs] : []) await client.ask('run read 64 15000')
   const rows = []
   for (const route of ['read', 'change']) {
-    const row = { what: `Express, requests that ${route} a session`, other: 'connect-redis', aim: { least: 1, guard: 0.1 } }
+    const row = {
+      what: `Express, requests that ${route} a session`,
+      other: 'connect-redis',
+      aim: { least: 1, guard: 0.1 },
+    }
     rows.push(await contest(row, [ours, route], [theirs, route], 64, rounds))
   }
   return rows
