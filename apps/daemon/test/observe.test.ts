@@ -43,7 +43,7 @@ it('observe prints members, keys and the instances of each ring', async () => {
   expect(out).toMatch(/^one +127\.0\.0\.1:\d+ +alive /m)
   expect(out).toMatch(/^flags +hearsay\.lastWriterMap +\d+ +no$/m)
   expect(out).toMatch(/^ring workers\nINSTANCE .*\none .* ACTIVE +yes .* 2 +100%$/m)
-  expect(out).toMatch(/^partition ring partitions\nPARTITION .*\n +0 +\S*Active +ingester-0 +3$/m)
+  expect(out).toMatch(/^partition ring partitions\nPARTITION .*\n +0 +\S*Active +ingester-0 +3 +100% +no$/m)
 })
 
 it('observe prints JSON in the API format, including values', async () => {
@@ -52,6 +52,7 @@ it('observe prints JSON in the API format, including values', async () => {
   const flags = seen.keys.find(({ key }: { key: string }) => key === 'flags')
   expect(JSON.stringify(flags.value)).toContain('beta')
   expect(seen.rings).toMatchObject([{ key: 'workers', instances: [{ id: 'one', state: 'ACTIVE' }] }])
+  expect(seen.partitionRings).toMatchObject([{ key: 'partitions', partitions: [{ id: 0, owners: ['ingester-0'] }] }])
 })
 
 it('observe reads seeds, label and keys from the configuration of a member', async () => {
@@ -99,4 +100,12 @@ it.each<[string, () => string[], number, RegExp]>([
   expect(answer.err).toMatch(sentence)
   expect(answer.err.trim().split('\n')).toHaveLength(1)
   expect(answer.err).not.toContain('abcd')
+})
+
+it('doctor counts partition rings', async () => {
+  const [text, json] = [new FakeIo(), new FakeIo()]
+  await command(['doctor', node.address, ...known], text)
+  expect(text.out).toContain('with 1 ring and 1 partition ring.')
+  await command(['doctor', node.address, ...known, '--json'], json)
+  expect(JSON.parse(json.out).partitionRings).toEqual([{ key: 'partitions', store: 'memberlist', partitions: 1 }])
 })

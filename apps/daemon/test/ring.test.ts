@@ -179,3 +179,20 @@ describe('-ring.key', () => {
     expect(problems(...spread, '-ring.spread-minimizing-zones=a,b', '-ring.instance-availability-zone=b')).toEqual([])
   })
 })
+
+it('hearsay ring lists a partition ring, and shows its partitions', async () => {
+  const { http } = await start()
+  const partitions = { 0: { state: 'Active', stateTimestamp: 1, tokenScheme: 1 } }
+  const owners = { 'i-7': { ownedPartition: 7, state: 'Active', updatedTimestamp: 1 } }
+  const body = JSON.stringify({ partitions, owners })
+  await fetchApi(`${http}/api/v1/kv/parts?codec=partitionRingDesc`, { method: 'PUT', body })
+  expect((await run('ring', '--http', http)).out).toMatch(
+    /^PARTITION RING +PARTITIONS +ACTIVE +OWNERS\nparts +2 +1 +1\n$/,
+  )
+  expect((await run('ring', 'parts', '--http', http)).out.split('\n')).toEqual([
+    'PARTITION  STATE    OWNERS         TOKENS  RECEIVES  LOCKED',
+    '        0  Active   -       512 (derived)      100%  no',
+    '        7  Missing  i-7                 0         -  no',
+    '',
+  ])
+})

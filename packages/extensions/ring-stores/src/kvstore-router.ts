@@ -4,7 +4,7 @@ import { loggerOf, messageOf, nodeClock, pause } from '@hearsay/runtime/internal
 import type { KvstoreSettings } from './kvstore-settings.ts'
 import type { MultiSwitch } from './multi.ts'
 import { type OpenedRingStore, openRingStore } from './open.ts'
-import { ringKeysOf } from './ring-keys.ts'
+import { type RingCodecId, ringKeysOf } from './ring-keys.ts'
 
 /** Pause between attempts to join a ring whose store fails. */
 const JOIN_RETRY_MS = 1000
@@ -16,7 +16,7 @@ const MAX_FAILURES_IN_SHUTDOWN = 2
 
 /** A store that routes each key to the store of its `kvstore` block. */
 export interface KvstoreRouter extends RingStore {
-  ringKeys(): readonly string[]
+  ringKeys(codecId?: RingCodecId): readonly string[]
   /** Starts watching the rings of all blocks. Failures are logged. */
   start(): void
   /**
@@ -95,7 +95,7 @@ export function routeKvstores(
     adopt: (key, ...rest) => storeOf(key).adopt?.(key, ...rest),
     whenDelivered: (key, signal) => storeOf(key).whenDelivered?.(key, signal),
     declare: (type) => gossip.declare?.(type),
-    ringKeys: () => all.flatMap((store) => ringKeysOf(store).filter((key) => storeOf(key) === store)),
+    ringKeys: (codecId) => all.flatMap((store) => ringKeysOf(store, codecId).filter((key) => storeOf(key) === store)),
     start() {
       for (const { settings, store } of routes) {
         const { coversPrefix, prefix, keys } = settings

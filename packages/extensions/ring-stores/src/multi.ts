@@ -21,7 +21,7 @@ import {
 } from '@hearsay/runtime/internal'
 import { invalidOptions, RingStoreError } from './errors.ts'
 import type { RemoteRingStore } from './remote-store.ts'
-import { ringKeysOf } from './ring-keys.ts'
+import { type RingCodecId, ringKeysOf } from './ring-keys.ts'
 
 /** Options of {@link multiRingStore}. */
 export interface MultiRingStoreOptions {
@@ -194,8 +194,10 @@ export class MultiRingStore implements RingStore {
     return this.#store.whenDelivered?.(key, signal)
   }
 
-  ringKeys(): readonly string[] {
-    return [...new Set([this.#store, this.#formerPrimary].flatMap((store) => (store ? ringKeysOf(store) : [])))]
+  ringKeys(codecId?: RingCodecId): readonly string[] {
+    return [
+      ...new Set([this.#store, this.#formerPrimary].flatMap((store) => (store ? ringKeysOf(store, codecId) : []))),
+    ]
   }
 
   get #store(): RingStore {

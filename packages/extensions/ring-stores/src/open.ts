@@ -6,7 +6,7 @@ import { etcdRingStore } from './etcd.ts'
 import type { KvstoreSettings, StoreName } from './kvstore-settings.ts'
 import { type MultiRingStore, multiRingStore } from './multi.ts'
 import type { RemoteRingStore, RemoteStoreOptions, StoredRings } from './remote-store.ts'
-import { ringKeysOf } from './ring-keys.ts'
+import { type RingCodecId, ringKeysOf } from './ring-keys.ts'
 
 /** Options of {@link openRingStore}. */
 export interface OpenOptions {
@@ -20,7 +20,7 @@ export interface OpenOptions {
 export interface OpenedRingStore extends RingStore {
   /** Present if the block selects `multi`. */
   readonly multi: MultiRingStore | undefined
-  ringKeys(): readonly string[]
+  ringKeys(codecId?: RingCodecId): readonly string[]
   /** Resolves when a key's ring has been loaded from the primary store. Rejects with a {@link RingStoreError}. */
   load(key: string): Promise<void>
   /** Closes the connections to etcd and Consul. The gossip store stays open. */
@@ -59,7 +59,7 @@ export function openRingStore(settings: KvstoreSettings, { gossip, logger }: Ope
     adopt: (...args) => store.adopt?.(...args),
     whenDelivered: (key, signal) => store.whenDelivered?.(key, signal),
     declare: (type) => store.declare?.(type),
-    ringKeys: () => ringKeysOf(store),
+    ringKeys: (codecId) => ringKeysOf(store, codecId),
     async load(key) {
       const primary = multi?.metrics().primary ?? names[0]
       // The secondary store is watched too, so that it is current when it becomes the primary. Its failures are logged.

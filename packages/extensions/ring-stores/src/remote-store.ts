@@ -27,6 +27,7 @@ import { compareAndSwap } from './compare-and-swap.ts'
 import { RingStoreError } from './errors.ts'
 import { Feed } from './feed.ts'
 import { MAX_FOLLOWED_KEYS, Replica } from './replica.ts'
+import type { RingCodecId } from './ring-keys.ts'
 import { decodeValue, holdsInstances, isRingType, stateAs } from './values.ts'
 
 /** Options common to the etcd and Consul stores. */
@@ -152,11 +153,11 @@ export class RemoteRingStore implements RingStore {
     return this.#changes.watch(key, [signal, this.#closing.signal])
   }
 
-  /** Returns the watched keys that hold an instance ring. */
-  ringKeys(): readonly string[] {
+  /** Returns the watched keys that hold a ring with this codec id. Default: instance rings. */
+  ringKeys(codecId: RingCodecId = 'ringDesc'): readonly string[] {
     if (this.#watchPrefix !== undefined) this.#feedOf(this.#watchPrefix)
     return [...this.#replica.entries].flatMap(([key, { state, lastGood }]) =>
-      state.bytes && lastGood && holdsInstances(key, lastGood) ? [key] : [],
+      state.bytes && lastGood && holdsInstances(key, lastGood) === (codecId === 'ringDesc') ? [key] : [],
     )
   }
 

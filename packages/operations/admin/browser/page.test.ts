@@ -1,7 +1,7 @@
 // Tests the live page in Chromium, with real members on an in-memory network during a crash and a partition, and with
 // 500 fake members.
 import { nodeSystem } from '@hearsay/membership'
-import { createNode, lastWriterMap, ringDesc } from '@hearsay/node'
+import { createNode, lastWriterMap, partitionRingDesc, ringDesc } from '@hearsay/node'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ManualSystem } from '../test/manual-system.ts'
@@ -29,6 +29,40 @@ async function drawnPercents(page: Page): Promise<number[]> {
     return Math.round(100 * ((turn + 1) % 1))
   })
 }
+
+it('the live page shows a partition ring, and follows a change that is made on its page', async () => {
+  const all = await cluster(1)
+  const at = (quarter: number) => ({ state: 'Active', stateTimestamp: 5, tokens: [quarter * 2 ** 30] })
+  const owners = { '<i>a': { ownedPartition: 0, state: 'Active', updatedTimestamp: 5 } }
+  const ring = partitionRingDesc.fromJson({ partitions: { 0: at(0), 1: at(1), 2: at(3) }, owners })
+  await all.nodes[0]!.kv.mergeIn('parts', partitionRingDesc, ring)
+  const looking = await look(browser, all.nodes[0]!)
+  const { page } = looking
+  const shown = (selector: string) => page.locator(selector).filter({ visible: true }).allTextContents()
+  try {
+    await page.locator('#ring-choice').selectOption('parts')
+    expect(await shown('#rings thead th')).toEqual(['Partition', 'Owners', 'State', 'Receives'])
+    expect(await shown('#ring-instances td.zone')).toEqual(['<i>a', 'none', 'none'])
+    expect(await drawnPercents(page)).toEqual([25, 25, 50])
+
+    await page.locator('#ring-link').click()
+    await page.getByRole('button', { name: 'Make Inactive' }).nth(1).click()
+    await page.getByRole('button', { name: 'Make Active' }).waitFor()
+    await page.goto(new URL('/', page.url()).href)
+    await page.locator('#ring-choice').selectOption('parts')
+    await page.getByText('3 partitions, 2 active').waitFor()
+    expect(await drawnPercents(page)).toEqual([25, 75])
+    await page.locator('#ring-choice').selectOption('workers')
+    expect(await shown('#rings thead th')).toEqual(['Instance', 'Zone', 'State', 'Serves'])
+    await page.locator('#ring-choice').selectOption('parts')
+    expect(await accessibilityProblems(page)).toEqual([])
+    await looking.picture('partitions')
+    expect(looking.faults).toEqual([])
+  } finally {
+    await looking.close()
+    await all.close()
+  }
+})
 
 it('the live page opens the ring that has an unhealthy instance, names the instance, and agrees with the ring page that it serves no keys', async () => {
   const all = await cluster(1)

@@ -15,7 +15,7 @@ const showGlance = glanceView(state)
 const views: readonly (readonly [render: () => void, parts: readonly Part[]])[] = [
   [membersView(state), ['node', 'members']],
   [applicationView(state), ['application']],
-  [ringView(state), ['node', 'rings', 'members']],
+  [ringView(state), ['node', 'rings', 'partitionRings', 'members']],
   [keysView(state), ['node', 'keys']],
   [changesView(state), ['changes']],
   [timelineView(state), ['events']],

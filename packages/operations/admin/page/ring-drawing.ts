@@ -3,6 +3,7 @@
  * total share.
  */
 import type { MemberJson } from '../src/api/members.ts'
+import type { PartitionPictureJson } from '../src/overview/partition-picture.ts'
 import type { RingPictureJson } from '../src/overview/ring-picture.ts'
 import { shape } from './dom.ts'
 
@@ -20,10 +21,12 @@ interface Band {
   readonly outer: number
 }
 
-/** Display data for one ring instance. */
+/** Display data for one instance of a ring, or for one partition. */
 export interface Segment {
   readonly id: string
   readonly zone: string
+  /** The owners of a partition. */
+  readonly owners?: string
   /** The share of keys that lookups route to the instance. */
   readonly ownership: number
   /** The share of keys that the instance's tokens cover. */
@@ -58,6 +61,19 @@ export function segments({ instances }: RingPictureJson, members: ReadonlyMap<st
     }
   })
 }
+
+/** Returns display data for the partitions of a partition ring. */
+export const partitionSegments = ({ partitions }: PartitionPictureJson): readonly Segment[] =>
+  partitions.map(({ id, state, locked, owners, ownership }, index) => ({
+    id: String(id),
+    zone: '',
+    owners: owners.join(', ') || 'none',
+    ownership,
+    covered: ownership,
+    colour: `hue${index % HUES} tone0`,
+    condition: `${state.toLowerCase()}${locked ? ', locked' : ''}`,
+    tone: state === 'Active' ? 'alive' : state === 'Missing' ? 'dead' : 'suspect',
+  }))
 
 /**
  * Yields the SVG arcs, each tagged with its instance ID. Each zone gets its own band, because every zone has an owner

@@ -1,7 +1,7 @@
 /** The parts of a node that the handler uses, as a structural interface that the result of `createNode()` satisfies. */
 import type { HistogramCounts, KvMetrics, KvStore } from '@hearsay/kv'
 import type { Member, MemberEvent, MemberlistMetrics, MemberProblem, ZoneRoutingMetrics } from '@hearsay/membership'
-import type { PartitionOwner, PartitionRingEditor, Ring, RingView } from '@hearsay/ring'
+import type { PartitionOwner, PartitionRingEditor, PartitionRingView, Ring, RingView } from '@hearsay/ring'
 import type { Keyring } from '@hearsay/wire'
 
 /** The latest result of joining one configured seed. */
@@ -80,6 +80,8 @@ export interface AdminRing
 }
 
 export interface AdminPartitionRing {
+  /** Returns a snapshot, which is the same object until the ring changes. */
+  view(): PartitionRingView
   /** The partitions that this node owns. */
   owners(): readonly Pick<PartitionOwner, 'metrics'>[]
   readonly editor: Pick<PartitionRingEditor, 'changeState' | 'setStateChangeLock'>
@@ -186,5 +188,7 @@ export interface AdminNode {
   ring(key: string): AdminRing
   /** Absent if the member has no rings. */
   partitionRing?(key: string): AdminPartitionRing
+  /** @internal Keys of the partition rings in the store. Absent if the member has no rings. */
+  partitionRingKeys?(): readonly string[]
   metrics(): AdminNodeMetrics
 }

@@ -44,3 +44,12 @@ const sources: Readonly<Record<MembershipEventJson['evidence']['source'], string
   'suspicion-timeout': 'suspicion not refuted in time',
   self: 'reported by this node',
 }
+
+/** Describes the tokens of a partition. With scheme 1, readers derive them from its ID and ignore any stored ones. */
+export function partitionTokensText({
+  tokenScheme,
+  tokens,
+}: Readonly<Record<'tokenScheme' | 'tokens', number>>): string {
+  if (tokenScheme === 0) return String(tokens)
+  return tokens > 0 ? `${tokens} (derived)` : `unknown (scheme ${tokenScheme})`
+}

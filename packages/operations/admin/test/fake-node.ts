@@ -63,6 +63,10 @@ export class FakeNode implements AdminNode {
     return this.kv.ringKeys()
   }
 
+  partitionRingKeys() {
+    return this.kv.ringKeys('partitionRingDesc')
+  }
+
   ring(key: string): Ring {
     let ring = this.#rings.get(key)
     if (!ring) {

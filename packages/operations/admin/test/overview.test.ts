@@ -31,6 +31,7 @@ describe('the difference of two overviews', () => {
     members: rows('name'),
     events: rows('id'),
     rings: rows('key'),
+    partitionRings: rows('key'),
     keys: rows('key'),
     changes: rows('id'),
     traffic: rows('at'),

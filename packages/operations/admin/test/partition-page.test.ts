@@ -1,4 +1,4 @@
-// Tests the Mimir-compatible partition ring page and its forms.
+// Tests partition rings in the API and the overview, and the Mimir-compatible page with its forms.
 import { expect, it } from 'vitest'
 import { problemType, setUp } from './fake-node.ts'
 
@@ -33,13 +33,14 @@ it('a partition ring is returned as dskit JSON, including missing partitions tha
       state_timestamp: '2023-11-14T22:13:20Z',
       state_change_locked: false,
       owner_ids: ['i-1', 'i-2'],
+      token_scheme: 0,
       tokens: [1, 11],
     },
     expect.objectContaining({ id: 2, state: 1, owner_ids: [] }),
     expect.objectContaining({ id: 7, corrupted: true, state: 0, owner_ids: ['lost'], tokens: null }),
   ])
   const text = await (await call('/rings/parts')).text()
-  for (const part of ['Make Inactive', 'Make Active', 'Corrupt']) expect(text).toContain(part)
+  for (const part of ['Make Inactive', 'Make Active', 'Missing']) expect(text).toContain(part)
 })
 
 it('the partition ring page changes and locks partition states', async () => {
@@ -64,11 +65,41 @@ it('the partition ring page changes and locks partition states', async () => {
 })
 
 it('the partition ring page counts stored and derived tokens, and names an unknown scheme', async () => {
-  const { call } = await withPartitions()
+  const { call, partitions: read } = await withPartitions()
   const entry = { state: 'PartitionActive', stateTimestamp: 1_700_000_000 }
   const partitions = { 3: { ...entry, tokenScheme: 1 }, 4: { ...entry, tokenScheme: 9 } }
   await call('/api/v1/kv/parts', { method: 'PUT', body: { partitions } })
   const text = await (await call('/rings/parts')).text()
   const counts = Array.from(text.matchAll(/<td data-label="Tokens" class="number">([^<]*)/g), ([, count]) => count)
   expect(counts).toEqual(['2', '2', '512 (derived)', 'unknown (scheme 9)', '0'])
+  expect((await read())[2]).toMatchObject({ id: 3, token_scheme: 1, tokens: expect.objectContaining({ length: 512 }) })
+  expect(await (await call('/api/v1/overview')).json()).toMatchObject({ partitionRings: [{ key: 'parts', arcs: [] }] })
+})
+
+it('the API lists partition rings, and gives the keys of an Inactive partition to the next Active one', async () => {
+  const { call } = setUp()
+  const at = (quarter: number, state: string) => ({ state, stateTimestamp: 5, tokens: [quarter * 2 ** 30] })
+  const partitions = { 0: at(0, 'Active'), 1: at(1, 'Active'), 2: at(2, 'Inactive'), 3: at(3, 'Active') }
+  const owners = { 'i-1': { ownedPartition: 1, state: 'Active', updatedTimestamp: 5 } }
+  await call('/api/v1/kv/parts?codec=partitionRingDesc', { method: 'PUT', body: { partitions, owners } })
+  const get = async (path: string) => (await call(`/api/v1/${path}`)).json()
+  const summary = { key: 'parts', states: { Active: 3, Inactive: 1 }, owners: 1 }
+  expect(await get('rings')).toEqual({ rings: [], partitionRings: [{ ...summary, partitions: 4 }] })
+  expect(await get('rings/parts')).toMatchObject({
+    ...summary,
+    partitions: [
+      { id: 0, ownership: 0.25, owners: [] },
+      { id: 1, ownership: 0.25, owners: ['i-1'], state: 'Active', stateTimestamp: 5, locked: false, tokens: 1 },
+      { id: 2, ownership: 0, state: 'Inactive' },
+      { id: 3, ownership: 0.5 },
+    ],
+  })
+  const arcs = [1, 3, 0].map((index) => [index, index === 3 ? 360 : 180])
+  expect(await get('overview')).toMatchObject({ rings: [], partitionRings: [{ key: 'parts', arcs }] })
+})
+
+it('a lookup in a partition ring is refused with an explanation', async () => {
+  const { call } = await withPartitions()
+  const answer = await call('/api/v1/rings/parts/lookup?key=a')
+  expect([answer.status, await answer.text()]).toEqual([404, expect.stringContaining('is a partition ring')])
 })

@@ -130,6 +130,7 @@ describe('/api/v1/rings', () => {
   it('lists rings', async () => {
     const { call } = await withRing()
     expect(await (await call('/api/v1/rings')).json()).toEqual({
+      partitionRings: [],
       rings: [
         {
           key: 'collectors/ring',

@@ -7,12 +7,14 @@ import type {
   InstanceJson,
   KeyJson,
   LookupJson,
+  PartitionRingJson,
+  PartitionRingSummaryJson,
   ReplicaJson,
   RingJson,
   RingSummaryJson,
   TimelineJson,
 } from '@hearsay/admin/internal'
-import { describeMoves, reasons } from '@hearsay/admin/internal/client'
+import { describeMoves, partitionTokensText, reasons } from '@hearsay/admin/internal/client'
 import type { MoveStatus } from '@hearsay/ring'
 import { type Client, keyPath, RefusedError } from './client.ts'
 import { codecIds } from './codec-ids.ts'
@@ -121,20 +123,35 @@ export async function kvWatch(
   for await (const { data } of client.events(`${keyPath(key)}/watch`, signal)) write(`${data}\n`)
 }
 
+/** The list of rings. A daemon of release 0.3 reports no partition rings. */
+interface RingList {
+  readonly rings: readonly RingSummaryJson[]
+  readonly partitionRings?: readonly PartitionRingSummaryJson[]
+}
+
 export async function ringList(client: Client, view: View): Promise<string> {
-  const answer = await client.json<{ rings: readonly RingSummaryJson[] }>('/api/v1/rings')
+  const answer = await client.json<RingList>('/api/v1/rings')
   if (view.json) return jsonLine(answer)
-  return formatTable(answer.rings, [
+  const rings = formatTable(answer.rings, [
     { title: 'RING', cell: ({ key }) => key },
     { title: 'INSTANCES', cell: ({ instances }) => instances, right: true },
     { title: 'TOKENS', cell: ({ tokens }) => tokens, right: true },
     { title: 'ZONES', cell: ({ zones }) => zones.filter((zone) => zone !== '').join(' ') || '-' },
   ])
+  if (!answer.partitionRings?.length) return rings
+  const partitionRings = formatTable(answer.partitionRings, [
+    { title: 'PARTITION RING', cell: ({ key }) => key },
+    { title: 'PARTITIONS', cell: ({ partitions }) => partitions, right: true },
+    { title: 'ACTIVE', cell: ({ states }) => states.Active ?? 0, right: true },
+    { title: 'OWNERS', cell: ({ owners }) => owners, right: true },
+  ])
+  return answer.rings.length === 0 ? partitionRings : `${rings}\n${partitionRings}`
 }
 
 export async function ringShow(client: Client, key: string, view: View): Promise<string> {
-  const answer = await client.json<RingJson>(`/api/v1/rings/${encodeURIComponent(key)}`)
+  const answer = await client.json<RingJson | PartitionRingJson>(`/api/v1/rings/${encodeURIComponent(key)}`)
   if (view.json) return jsonLine(answer)
+  if ('partitions' in answer) return partitionTable(answer, view.colour)
   const moves = answer.handover ? `${printable(describeMoves(completed(answer.handover)).join(' '))}\n` : ''
   return ringTable(answer, view.colour) + moves
 }
@@ -157,7 +174,7 @@ export function ringTable(ring: RingJson, colour: boolean): string {
     { title: 'HEALTHY', cell: ({ healthy }) => (healthy ? 'yes' : 'no'), colourOf: redIfNo },
     { title: 'HEARTBEAT', cell: ({ timestamp }) => heartbeat(timestamp) },
     { title: 'TOKENS', cell: ({ tokens }) => tokens.length, right: true },
-    { title, cell: (instance) => `${(instance[share] * 100).toPrecision(3)}%`, right: true },
+    { title, cell: (instance) => percent(instance[share]), right: true },
   ]
   const timeoutMs = ring.assumedHeartbeatTimeoutMs
   const assumed = timeoutMs
@@ -169,6 +186,23 @@ export function ringTable(ring: RingJson, colour: boolean): string {
   const legend = 'old: no server has confirmed this entry since the daemon lost contact with them'
   return `${formatTable(ring.instances, [...columns, copy], colour)}${legend}\n${assumed}`
 }
+
+/** Formats the partitions of a partition ring as a table. */
+export const partitionTable = ({ partitions }: PartitionRingJson, colour: boolean): string =>
+  formatTable(
+    partitions,
+    [
+      { title: 'PARTITION', cell: ({ id }) => id, right: true },
+      { title: 'STATE', cell: ({ state }) => state, colourOf: colourOfState },
+      { title: 'OWNERS', cell: ({ owners }) => owners.join(' ') || '-' },
+      { title: 'TOKENS', cell: partitionTokensText, right: true },
+      { title: 'RECEIVES', cell: ({ ownership }) => (ownership > 0 ? percent(ownership) : '-'), right: true },
+      { title: 'LOCKED', cell: ({ locked }) => (locked ? 'yes' : 'no') },
+    ],
+    colour,
+  )
+
+const percent = (share: number): string => `${(share * 100).toPrecision(3)}%`
 
 const redIfNo = (cell: string): Colour | undefined => (cell === 'no' ? 'red' : undefined)
 

@@ -1,6 +1,14 @@
 /** `hearsay observe SEED…`: prints the state of one member of any cluster, without joining the cluster. */
 
-import { counted, keysJson, membersJson, type RingJson, ringViewJson } from '@hearsay/admin/internal'
+import {
+  counted,
+  keysJson,
+  membersJson,
+  type PartitionRingJson,
+  partitionRingJson,
+  type RingJson,
+  ringViewJson,
+} from '@hearsay/admin/internal'
 import type { Config } from '@hearsay/config'
 import {
   type NodeError,
@@ -11,13 +19,14 @@ import {
   ringDesc,
   type ValueType,
 } from '@hearsay/node'
+import { PartitionRingView } from '@hearsay/ring'
 import { silencesOf } from '@hearsay/ring/internal'
-import { keyColumns, ringTable } from './api-commands.ts'
+import { keyColumns, partitionTable, ringTable } from './api-commands.ts'
 import type { Connection } from './connection.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import { membersTable } from './members.ts'
 import { metaText } from './meta-text.ts'
-import { colourOfState, formatTable, jsonLine, printable, type View } from './output.ts'
+import { formatTable, jsonLine, printable, type View } from './output.ts'
 import { evaluateRings } from './ring-settings.ts'
 import { assertPrimaryKnown, readStored, type Stored } from './stored-rings.ts'
 import { wallNow } from './system.ts'
@@ -30,37 +39,39 @@ interface Observed {
   readonly seedError: string | undefined
   readonly stored: Stored
   readonly rings: readonly (RingJson & { readonly store?: string })[]
+  readonly partitionRings: readonly (PartitionRingJson & { readonly store?: string })[]
 }
 
 /** Converts an observation to JSON in the HTTP API's format. Keys include their values. */
-function observationJson({ seen, seedError, stored, rings }: Observed): object {
+function observationJson({ seen, seedError, stored, rings, partitionRings }: Observed): object {
   const storeErrors =
     stored.failures.size > 0 ? [...stored.failures].map(([key, reason]) => ({ key, reason })) : undefined
-  if (!seen) return { members: [], keys: [], rings, storeErrors, seedError }
+  if (!seen) return { members: [], keys: [], rings, partitionRings, storeErrors, seedError }
   const { seed, address, transport, kv } = seen
   const events = recentEvents(seen)
   const keys = keysJson(seen).keys.map((key) => {
     const type = kv.entry(key.key)?.type
     return type ? { ...key, value: type.toJson(kv.get(key.key) ?? type.empty()) } : key
   })
-  return { seed, address, transport, ...membersJson(seen.members()), keys, rings, events, storeErrors }
+  return { seed, address, transport, ...membersJson(seen.members()), keys, rings, partitionRings, events, storeErrors }
 }
 
 /** Formats an observation as tables. */
 function observationText(observed: Observed, colour: boolean): string {
-  const { seen, seedError, stored, rings } = observed
+  const { seen, seedError, stored, rings, partitionRings } = observed
   const parts = [
     ...(seen ? [membersText(seen, colour), ...application(seen)] : []),
-    ...rings.map(
-      (ring) => `ring ${printable(ring.key)}${ring.store ? ` in ${ring.store}` : ''}\n${ringTable(ring, colour)}`,
-    ),
-    ...partitionRings(observed, colour),
+    ...rings.map((ring) => `ring ${titleOf(ring)}\n${ringTable(ring, colour)}`),
+    ...partitionRings.map((ring) => `partition ring ${titleOf(ring)}\n${partitionTable(ring, colour)}`),
     ...failureLines(stored).map((line) => `${line}\n`),
   ]
   if (parts.length === 0) parts.push('the configured store has no rings\n')
   if (seedError) parts.push(`members and rings in memberlist, if any, are not shown: ${printable(seedError)}\n`)
   return parts.join('\n')
 }
+
+const titleOf = ({ key, store }: { readonly key: string; readonly store?: string }): string =>
+  `${printable(key)}${store ? ` in ${store}` : ''}`
 
 function membersText(seen: Observation, colour: boolean): string {
   const { members } = membersJson(seen.members())
@@ -128,23 +139,10 @@ function ringsOf(seen: Observation | undefined, stored: Stored, config: Config):
   })
 }
 
-/** Formats each partition ring, as used by Mimir and Tempo, as a table of partitions and their owners. */
-const partitionRings = ({ seen, stored }: Observed, colour: boolean): readonly string[] =>
-  valuesOf(seen, partitionRingDesc, stored.partitionRings).flatMap(([key, ring]) => {
-    const { partitions, owners } = partitionRingDesc.toJson(ring)
-    const ownersOf = (id: string) =>
-      Object.entries(owners).flatMap(([name, { ownedPartition }]) => (String(ownedPartition) === id ? [name] : []))
-    const table = formatTable(
-      Object.entries(partitions),
-      [
-        { title: 'PARTITION', cell: ([id]) => id, right: true },
-        { title: 'STATE', cell: ([, { state }]) => state, colourOf: colourOfState },
-        { title: 'OWNERS', cell: ([id]) => ownersOf(id).join(' ') || '-' },
-        { title: 'TOKENS', cell: ([, { tokens }]) => tokens.length, right: true },
-      ],
-      colour,
-    )
-    return [`partition ring ${printable(key)}\n${table}`]
+const partitionRingsOf = (seen: Observation | undefined, stored: Stored): Observed['partitionRings'] =>
+  valuesOf(seen, partitionRingDesc, stored.partitionRings).map(([key, ring]) => {
+    const store = stored.partitionRings.has(key) ? stored.blockOf(key)?.store : undefined
+    return { ...partitionRingJson(key, new PartitionRingView(ring)), ...(store && { store }) }
   })
 
 /**
@@ -169,8 +167,9 @@ export async function observeCommand(
   assertPrimaryKnown(stored)
   if (!seen && !stored.isConfigured)
     throw new CommandError('specify a member to query: hearsay observe HOST:PORT', exitCodes.usage)
-  if (!seen && stored.rings.size === 0 && stored.failures.size > 0)
+  if (!seen && stored.rings.size + stored.partitionRings.size === 0 && stored.failures.size > 0)
     throw new CommandError(failureLines(stored).join('; '))
-  const observed = { seen, seedError, stored, rings: ringsOf(seen, stored, config) }
+  const rings = ringsOf(seen, stored, config)
+  const observed = { seen, seedError, stored, rings, partitionRings: partitionRingsOf(seen, stored) }
   return view.json ? jsonLine(observationJson(observed)) : observationText(observed, view.colour)
 }

@@ -114,7 +114,7 @@ function build(io: CliIo, end: (status: number) => void): Command {
   addKv(program, io, api)
   program
     .command('ring [ring]')
-    .description('list the hash rings, or the instances of one ring')
+    .description('list the rings, or the instances or partitions of one')
     .action(api((client, view, [key]) => (key === undefined ? ringList(client, view) : ringShow(client, key, view))))
   program
     .command('lookup <ring> [text]')

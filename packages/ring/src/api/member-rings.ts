@@ -162,10 +162,12 @@ export class MemberRings {
     ring: MemberRings['get']
     rings: MemberRings['keys']
     partitionRing: MemberRings['partitionRing']
+    partitionRingKeys: MemberRings['partitionRingKeys']
   } = {
     ring: this.get.bind(this),
     rings: () => this.keys(),
     partitionRing: this.partitionRing.bind(this),
+    partitionRingKeys: () => this.partitionRingKeys(),
   }
   readonly #options: MemberRingsOptions
   readonly #store: RingStore
@@ -309,6 +311,12 @@ export class MemberRings {
   /** Returns the keys of the rings in the store. */
   keys(): readonly string[] {
     return this.#store.ringKeys?.() ?? []
+  }
+
+  /** @internal Returns the keys of the partition rings in the store. */
+  partitionRingKeys(): readonly string[] {
+    // A custom store may ignore the argument.
+    return [...new Set(this.#store.ringKeys?.('partitionRingDesc')).difference(new Set(this.keys()))]
   }
 
   /** Returns the Mimir or Tempo partition ring stored under `key`, like `node.partitionRing`. */

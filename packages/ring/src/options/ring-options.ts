@@ -70,8 +70,8 @@ export interface RingStore {
   entry?(key: string): { readonly codecId: string; readonly state: unknown; readonly deleted?: boolean } | undefined
   /** Registers a value type with the store. */
   declare?(type: ValueType<unknown>): void
-  /** The keys that are known to hold a ring of instances, for `node.rings()`. */
-  ringKeys?(): readonly string[]
+  /** The keys that are known to hold a ring with this codec id. Default: rings of instances, for `node.rings()`. */
+  ringKeys?(codecId?: 'ringDesc' | 'partitionRingDesc'): readonly string[]
   /** @internal Set by a `DataDir`. */
   readonly files?: { save(): Promise<boolean>; tokenStore(key: string, instanceId: string): object } | undefined
   /** @internal The shutdown of the member that replicates this store. */

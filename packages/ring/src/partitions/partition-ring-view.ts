@@ -96,6 +96,24 @@ export class PartitionRingView {
     return this.#owners?.get(id) ?? this.partition(id)?.owners ?? []
   }
 
+  /** @internal The ids of the partitions that have owners but do not exist, in ascending order. */
+  missingIds(): number[] {
+    return [...(this.#owners?.keys() ?? [])].filter((id) => !this.partition(id)).sort((a, b) => a - b)
+  }
+
+  /** @internal The share of the keys that each Active partition receives, by id. Empty if lookups fail. */
+  ownership(): ReadonlyMap<number, number> {
+    const shares = new Map<number, number>()
+    if (this.#tokenProblem !== undefined || !this.partitions.some((each) => each.isActive && each.tokens.length > 0))
+      return shares
+    const { tokens, owners } = this.#active
+    const sizes = new Float64Array(this.partitions.length)
+    for (let at = 0; at < tokens.length; at++)
+      sizes[owners[at]!]! += tokens[at]! - (at === 0 ? tokens.at(-1)! - 2 ** 32 : tokens[at - 1]!)
+    for (const [at, size] of sizes.entries()) if (size > 0) shares.set(this.partitions[at]!.id, size / 2 ** 32)
+    return shares
+  }
+
   /** Returns the id of the Active partition for a key. Throws {@link RingError} NO_ACTIVE_PARTITION. */
   activePartition(key: RingKey): number {
     const { owners, index } = this.#active
@@ -240,6 +258,8 @@ export class PartitionView {
   readonly isStateLocked: boolean
   /** The stored or derived tokens, sorted ascending. Shared: do not modify it. */
   readonly tokens: Uint32Array
+  /** Whether the ring stores the tokens (0), or each reader derives them from the id (1). */
+  readonly tokenScheme: number
   /**
    * Owner names in byte order: instance ids, or `<instance id>/<partition>` for instances that own several partitions
    * (see `ownerInstanceId`).
@@ -253,6 +273,7 @@ export class PartitionView {
     this.stateChangedAtMs = Number(entry.stateTimestamp) * 1000
     this.isStateLocked = entry.stateChangeLocked
     this.tokens = tokensOfPartition(entry)
+    this.tokenScheme = entry.tokenScheme
     this.owners = owners
   }
 

@@ -1,4 +1,4 @@
-/** `/api/v1/rings`: hash rings, and removing an instance. */
+/** `/api/v1/rings`: hash rings, partition rings, and removing an instance. */
 import type { InstanceView, MoveStatus } from '@hearsay/ring'
 import type { AdminNode, AdminRingView } from '../admin-node.ts'
 import { whyClockSeemsAhead } from '../checks/clock-rule.ts'
@@ -11,6 +11,7 @@ import { assumedTimeoutJson } from '../checks/ring-health.ts'
 import { arrayText, jsonResponse, objectText } from '../http/json-text.ts'
 import { noSuchName } from '../http/parameters.ts'
 import { asProblem, ProblemError } from '../http/requests.ts'
+import { partitionRingJson, partitionRingKeys, partitionRingSummary, partitionViewOf } from './partition-rings.ts'
 
 /** An entry in the list of rings. */
 export interface RingSummaryJson {
@@ -57,18 +58,25 @@ export interface RingJson extends Omit<RingSummaryJson, 'instances'> {
   readonly handover?: MoveStatus
 }
 
-/** Responds with a {@link RingSummaryJson} for every ring in the store, sorted by key. */
+/** Responds with a summary of every ring and of every partition ring in the store, sorted by key. */
 export function listRings(node: AdminNode, servers?: ServerFacts): Promise<Response> {
   const evaluate = ringEvaluator(node, servers)
   const summaryOf = (key: string): RingSummaryJson => {
     const ring = evaluate(key)
     return { ...summary(key, ring.view), ...assumedTimeoutJson(ring) }
   }
-  return jsonResponse(objectText({}, { rings: arrayText([...node.rings()].sort(), summaryOf) }))
+  const rings = arrayText([...node.rings()].sort(), summaryOf)
+  const partitionRings = arrayText(partitionRingKeys(node), (key) => partitionRingSummary(node, key))
+  return jsonResponse(objectText({}, { rings, partitionRings }))
 }
 
-/** Responds with a {@link RingJson}. Throws a {@link ProblemError} if the key does not hold a ring. */
+/** Responds with a ring or a partition ring. Throws a {@link ProblemError} if the key holds neither. */
 export async function getRing(node: AdminNode, key: string, servers?: ServerFacts): Promise<Response> {
+  const partitionView = partitionViewOf(node, key)
+  if (partitionView) {
+    const { partitions, ...fields } = partitionRingJson(key, partitionView)
+    return jsonResponse(objectText(fields, { partitions: arrayText(partitions, (each) => each) }))
+  }
   const ring = ringOf(node, key, servers)
   const { view } = ring
   const remembered = rememberedIn(node, key, view)
@@ -102,7 +110,11 @@ function ringFields(key: string, view: AdminRingView): Omit<RingJson, 'instances
 
 /** Throws a {@link ProblemError} if the key does not hold a ring. */
 export function assertRingExists(node: AdminNode, key: string): void {
-  if (!node.rings().includes(key)) throw new ProblemError('ring-unknown', `there is no ring ${JSON.stringify(key)}`)
+  if (node.rings().includes(key)) return
+  const detail = partitionRingKeys(node).includes(key)
+    ? `${JSON.stringify(key)} is a partition ring, which has no instances; name the ring in which its owners register`
+    : `there is no ring ${JSON.stringify(key)}`
+  throw new ProblemError('ring-unknown', detail)
 }
 
 /** Evaluates a ring. Throws a {@link ProblemError} if the key does not hold one. */

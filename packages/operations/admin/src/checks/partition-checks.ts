@@ -44,7 +44,7 @@ export const usesPartitions = ({
 }: Pick<RingFacts, 'ingestStorage' | 'partitionRing'>): boolean => ingestStorage ?? partitionRing !== undefined
 
 /** Returns the sorted names of the current owners, by partition ID. */
-export function ownersByPartition({ owners }: PartitionRingDesc): ReadonlyMap<number, readonly string[]> {
+function ownersByPartition({ owners }: PartitionRingDesc): ReadonlyMap<number, readonly string[]> {
   const current = [...owners.keys()].filter((name) => owners.get(name)!.state !== DELETED_OWNER)
   return Map.groupBy(current.sort(), (name) => owners.get(name)!.ownedPartition)
 }

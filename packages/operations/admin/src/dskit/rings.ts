@@ -2,17 +2,18 @@
  * The dskit-compatible `/rings/{key}` route for rings and partition rings: JSON with dskit's field names, and an HTML
  * page with forms.
  */
-import type { InstanceView, MoveStatus, OwnershipShare, PartitionDesc, PartitionRingDesc } from '@hearsay/ring'
+import type { InstanceView, MoveStatus, OwnershipShare, PartitionRingView } from '@hearsay/ring'
 import type { AdminNode, AdminRingView } from '../admin-node.ts'
+import { type PartitionJson, partitionRingJson, partitionViewOf } from '../api/partition-rings.ts'
 import { type ForgetLog, forgetInstance, moveStatusOf, ringOf } from '../api/rings.ts'
 import type { ServerFacts } from '../checks/facts.ts'
-import { ownersByPartition } from '../checks/partition-checks.ts'
 import { arrayText, jsonResponse, objectText } from '../http/json-text.ts'
 import { assertKnownInForm } from '../http/parameters.ts'
 import { ProblemError } from '../http/requests.ts'
 import { describeMoves } from '../move-text.ts'
 import { skippedIn } from '../overview/ring-picture.ts'
 import { ACTIONS, type Html, html, page, table } from '../page/html.ts'
+import { partitionTokensText } from '../text.ts'
 
 /**
  * Responds with a ring or partition ring, as JSON or HTML. Throws a {@link ProblemError} if the key does not hold a
@@ -24,8 +25,8 @@ export async function ringStatus(
   asJson: boolean,
   servers?: ServerFacts,
 ): Promise<Response> {
-  if (isPartitionRing(node, key))
-    return asJson ? Response.json({ partitions: partitionsOf(node, key) }) : partitionPage(node, key)
+  const partitionView = partitionViewOf(node, key)
+  if (partitionView) return asJson ? partitionStatus(key, partitionView) : partitionPage(node, key, partitionView)
   const { view } = ringOf(node, key, servers)
   const handover = await moveStatusOf(node, key, view)
   if (!asJson) return ringPage(node, key, view, handover)
@@ -43,7 +44,7 @@ export async function ringAction(
   form: URLSearchParams,
   log: ForgetLog,
 ): Promise<Response> {
-  await (isPartitionRing(node, key) ? changePartition(node, key, form) : forget(node, key, form, log))
+  await (partitionViewOf(node, key) ? changePartition(node, key, form) : forget(node, key, form, log))
   return new Response(null, { status: 302, headers: { location: '#' } })
 }
 
@@ -114,7 +115,7 @@ function booleanOf(name: string, text: string | null): boolean {
   return text === 'true'
 }
 
-const percent = (share: OwnershipShare | undefined): string => `${Number(((share?.zone ?? 0) * 100).toPrecision(3))}%`
+const percent = (share = 0): string => `${Number((share * 100).toPrecision(3))}%`
 
 const row = (instance: InstanceView, owned: OwnershipShare | undefined, served: OwnershipShare | undefined) => {
   const { id, zone, state, address, registered_timestamp, read_only, read_only_updated_timestamp, timestamp } =
@@ -125,8 +126,8 @@ const row = (instance: InstanceView, owned: OwnershipShare | undefined, served: 
     html`${state}${read_only || readOnlyChange ? note(html`${read_only ? 'read-only' : 'writable'}${readOnlyChange}`) : ''}`,
     html`${time(timestamp)}${instance.registeredAtMs === 0 ? '' : note(html`registered ${time(registered_timestamp)}`)}`,
     instance.tokens.length,
-    percent(owned),
-    served ? percent(served) : 'none',
+    percent(owned?.zone),
+    served ? percent(served.zone) : 'none',
     forgetForm(id),
   ]
 }
@@ -164,34 +165,29 @@ function shardFields(instance: InstanceView) {
   }
 }
 
-/** Names of the partition states, indexed by their wire values. */
-const stateNames = ['Unknown', 'Pending', 'Active', 'Inactive', 'Deleted'] as const
-type StateName = (typeof stateNames)[number]
-const DELETED = stateNames.indexOf('Deleted')
 /** The state transition that the page offers for a partition, by its current state. */
-const offered: Readonly<Partial<Record<StateName, StateName>>> = {
-  Pending: 'Active',
-  Active: 'Inactive',
-  Inactive: 'Active',
-}
+const offered: Readonly<Record<string, string>> = { Pending: 'Active', Active: 'Inactive', Inactive: 'Active' }
 
-/** A partition in the JSON form of dskit's partition ring page. */
-interface PartitionJson {
-  readonly id: number
-  /** Whether the partition has owners but does not exist. */
-  readonly corrupted: boolean
-  readonly state: number
-  readonly state_timestamp: string
-  readonly state_change_locked: boolean
-  readonly owner_ids: readonly string[]
-  readonly tokens: readonly number[] | null
+/** Responds with the JSON form of dskit's partition ring page. A corrupted partition has owners but does not exist. */
+function partitionStatus(key: string, view: PartitionRingView): Promise<Response> {
+  const partitions = arrayText(partitionRingJson(key, view).partitions, ({ id, locked, owners, tokenScheme }) => {
+    const partition = view.partition(id)
+    return {
+      id,
+      corrupted: partition === undefined,
+      state: partition?.stateNumber ?? 0,
+      state_timestamp: partition ? rfc3339(partition.stateChangedAtMs) : UNKNOWN_TIME,
+      state_change_locked: locked,
+      owner_ids: owners,
+      token_scheme: tokenScheme,
+      tokens: partition ? [...partition.tokens] : null,
+    }
+  })
+  return jsonResponse(objectText({}, { partitions }))
 }
-
-const isPartitionRing = (node: AdminNode, key: string): boolean => node.kv.entry(key)?.codecId === 'partitionRingDesc'
 
 /** Renders the partition ring page. */
-function partitionPage(node: AdminNode, key: string): Response {
-  const { partitions } = node.kv.entry(key)!.state as PartitionRingDesc
+function partitionPage(node: AdminNode, key: string, view: PartitionRingView): Response {
   return page({
     title: `partition ring ${key}: ${node.name}`,
     root: '../',
@@ -199,33 +195,27 @@ function partitionPage(node: AdminNode, key: string): Response {
 <h1>Partition ring ${key}</h1>
 ${table(
   'Partitions',
-  ['Partition ID', 'State', 'State updated at', 'State change', 'Owners', 'Tokens', ACTIONS],
-  partitionsOf(node, key).map((each) => [
+  ['Partition ID', 'State', 'State updated at', 'State change', 'Owners', 'Tokens', 'Receives', ACTIONS],
+  partitionRingJson(key, view).partitions.map((each) => [
     each.id,
-    each.corrupted ? 'Corrupt' : (stateNames[each.state] ?? each.state),
-    each.state_timestamp === UNKNOWN_TIME ? '' : time(each.state_timestamp),
-    each.state_change_locked ? 'locked' : '',
-    each.owner_ids.join(', '),
-    tokenCount(partitions.get(each.id)),
+    each.state,
+    each.state === 'Missing' ? '' : time(rfc3339(each.stateTimestamp * 1000)),
+    each.locked ? 'locked' : '',
+    each.owners.join(', '),
+    partitionTokensText(each),
+    each.ownership > 0 ? percent(each.ownership) : 'none',
     actions(each),
   ]),
-  [0, 5],
+  [0, 5, 6],
 )}
+<p>Receives is the share of the keys that are written to a partition. Only Active partitions receive any.</p>
 </main>`,
   })
 }
 
-/** Describes a partition's tokens. With scheme 1, readers derive them from its ID and ignore any stored ones. */
-function tokenCount({ tokenScheme = 0, tokens }: Partial<PartitionDesc> = {}): string | number {
-  if (tokenScheme === 0) return tokens?.length ?? 0
-  return tokenScheme === 1 ? '512 (derived)' : `unknown (scheme ${tokenScheme})`
-}
-
 async function changePartition(node: AdminNode, key: string, form: URLSearchParams): Promise<void> {
   assertKnownInForm(form, ['action', 'partition_id', 'partition_state', 'locked'])
-  if (!node.partitionRing)
-    throw new ProblemError('ring-unknown', 'this member has no MemberRings to edit the ring with')
-  const { editor } = node.partitionRing(key)
+  const { editor } = node.partitionRing!(key)
   const id = Number(/^-?\d+$/.test(form.get('partition_id') ?? '') ? form.get('partition_id') : Number.NaN)
   if (Number.isNaN(id)) throw new ProblemError('request-invalid', 'partition_id must be a whole number')
   try {
@@ -262,32 +252,12 @@ function wantedState(form: URLSearchParams): 'Pending' | 'Active' | 'Inactive' {
   )
 }
 
-function actions({ id, corrupted, state, state_change_locked }: PartitionJson): Html {
-  const next = offered[stateNames[state] ?? 'Unknown']
-  if (corrupted) return html``
-  const lock = html`<form method="post"><input type="hidden" name="action" value="state_change_lock"><input type="hidden" name="locked" value="${String(!state_change_locked)}"><button name="partition_id" value="${id}">${state_change_locked ? 'Unlock' : 'Lock'}</button></form>`
-  if (next === undefined || state_change_locked) return lock
+function actions({ id, state, locked }: PartitionJson): Html {
+  const next = offered[state]
+  if (state === 'Missing') return html``
+  const lock = html`<form method="post"><input type="hidden" name="action" value="state_change_lock"><input type="hidden" name="locked" value="${String(!locked)}"><button name="partition_id" value="${id}">${locked ? 'Unlock' : 'Lock'}</button></form>`
+  if (next === undefined || locked) return lock
   return html`<form method="post"><input type="hidden" name="action" value="change_state"><input type="hidden" name="partition_state" value="Partition${next}"><button name="partition_id" value="${id}">Make ${next}</button></form>${lock}`
-}
-
-/** Returns the partitions sorted by ID, including those that have owners but do not exist. */
-function partitionsOf(node: AdminNode, key: string): readonly PartitionJson[] {
-  const desc = node.kv.entry(key)!.state as PartitionRingDesc
-  const ownersOf = ownersByPartition(desc)
-  const live = new Map([...desc.partitions].filter(([, { state }]) => state !== DELETED))
-  const ids = new Set([...live.keys(), ...ownersOf.keys()])
-  return Array.from(ids, (id) => {
-    const partition = live.get(id)
-    return {
-      id,
-      corrupted: partition === undefined,
-      state: partition?.state ?? 0,
-      state_timestamp: partition ? rfc3339(Number(partition.stateTimestamp) * 1000) : UNKNOWN_TIME,
-      state_change_locked: partition?.stateChangeLocked ?? false,
-      owner_ids: ownersOf.get(id) ?? [],
-      tokens: partition ? [...partition.tokens] : null,
-    }
-  }).sort((a, b) => a.id - b.id)
 }
 
 /** Go's zero time, which represents an unknown time. */

@@ -166,7 +166,25 @@ const summary = {
   zones: listOf(text),
 }
 
+const partitionSummary = {
+  key: text,
+  states: meaning(mapOf(count), 'Partitions in each state'),
+  owners: count,
+}
+
 const rings: Readonly<Record<string, Schema>> = {
+  PartitionRingSummary: object({ ...partitionSummary, partitions: count }),
+  PartitionRingDetails: object({ ...partitionSummary, partitions: listOf(ref('Partition')) }),
+  Partition: object({
+    id: { type: 'integer' },
+    state: meaning(text, 'Pending, Active or Inactive; Missing if it has owners but does not exist'),
+    stateTimestamp: meaning(number, 'Unix seconds of the last change of state'),
+    locked: meaning(flag, 'The state is locked against changes'),
+    owners: listOf(text),
+    tokenScheme: meaning({ type: 'integer' }, '0 if the ring stores the tokens, and 1 if each reader derives them'),
+    tokens: meaning(count, 'Number of tokens, stored or derived'),
+    ownership: meaning(share, 'Share of the keys that are written to it; 0 unless it is Active'),
+  }),
   RingSummary: object({ ...summary, instances: count }),
   RingDetails: object({
     ...summary,
@@ -310,6 +328,16 @@ const overview: Readonly<Record<string, Schema>> = {
         effectiveArcs: meaning(
           listOf({ type: 'array', items: count, minItems: 2, maxItems: 2 }),
           'Like `arcs`, when unhealthy and inactive instances are skipped, as lookups do',
+        ),
+      }),
+    ),
+    partitionRings: listOf(
+      object({
+        key: text,
+        partitions: listOf(ref('Partition')),
+        arcs: meaning(
+          listOf({ type: 'array', items: count, minItems: 2, maxItems: 2 }),
+          'As for `rings`, with indexes into `partitions`',
         ),
       }),
     ),

@@ -286,14 +286,19 @@ const operations: Readonly<Record<string, OperationParts>> = {
   },
   'GET /api/v1/rings': {
     id: 'listRings',
-    summary: 'Hash rings in the store',
-    answers: { 200: jsonOf('Rings by key', { rings: listOf(ref('RingSummary')) }) },
+    summary: 'Hash rings and partition rings in the store',
+    answers: {
+      200: jsonOf('Rings by key', {
+        rings: listOf(ref('RingSummary')),
+        partitionRings: listOf(ref('PartitionRingSummary')),
+      }),
+    },
   },
   'GET /api/v1/rings/{key}': {
     id: 'getRing',
-    key: 'The key of a ring',
-    summary: 'A ring with its instances',
-    answers: { 200: json('The ring', ref('RingDetails')) },
+    key: 'The key of a ring or a partition ring',
+    summary: 'A ring with its instances, or a partition ring with its partitions',
+    answers: { 200: json('The ring', { oneOf: [ref('RingDetails'), ref('PartitionRingDetails')] }) },
     problems: ['ring-unknown'],
   },
   'GET /api/v1/rings/{key}/lookup': {

@@ -13,6 +13,7 @@ import type { AdminSystem } from '../system.ts'
 import { Application, type ApplicationJson } from './application.ts'
 import { type ChangeJson, Changes, type SpreadJson } from './changes.ts'
 import { LatestKeys } from './latest-keys.ts'
+import { type PartitionPictureJson, partitionPictures } from './partition-picture.ts'
 import { type FindingJson, ringFacts, ringFindings } from './ring-findings.ts'
 import { type RingPictureJson, ringPictures } from './ring-picture.ts'
 import { keyOfRow, type ListName, rowKeys } from './rows.ts'
@@ -66,6 +67,7 @@ export interface OverviewJson {
   readonly members: readonly MemberJson[]
   readonly events: readonly TimelineJson[]
   readonly rings: readonly RingPictureJson[]
+  readonly partitionRings: readonly PartitionPictureJson[]
   readonly keys: readonly KeyJson[]
   readonly changes: readonly ChangeJson[]
   readonly traffic: readonly TrafficJson[]
@@ -185,6 +187,7 @@ export class Overview {
     const { name, address, joined } = this.#node
     const rings = ringFacts(this.#node, this.#distributors)
     const findings = ringFindings(this.#node, rings)
+    const faultyKeys = findings.map(({ ring }) => ring)
     return {
       node: {
         name,
@@ -201,10 +204,8 @@ export class Overview {
       events: this.#events.kept
         .slice(-MAX_SHOWN_EVENTS)
         .map(({ id = '', data }) => timelineJson(id, data as MembershipEventJson)),
-      rings: ringPictures(
-        rings,
-        findings.map(({ ring }) => ring),
-      ),
+      rings: ringPictures(rings, faultyKeys),
+      partitionRings: partitionPictures(this.#node, faultyKeys),
       keys,
       changes: this.#changes.latest,
       traffic: this.#traffic,

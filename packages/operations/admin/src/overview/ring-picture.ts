@@ -7,8 +7,8 @@ import { assumedTimeoutJson } from '../checks/ring-health.ts'
 
 /** Number of segments into which the diagram divides the key space. Each spans half a degree. */
 export const PIECES = 720
-/** Maximum number of rings in the overview. */
-const MAX_SHOWN_RINGS = 16
+/** Maximum number of rings, and separately of partition rings, in the overview. */
+export const MAX_SHOWN_RINGS = 16
 
 /** An instance in the ring diagram. */
 export interface RingShareJson extends Pick<InstanceJson, 'id' | 'zone' | 'state' | 'healthy' | 'readOnly'> {
@@ -75,6 +75,11 @@ export function ringPicture(key: string, view: RingFacts['view']): RingPictureJs
   const of = view.zones.some((zone) => zone !== '') ? 'zone' : 'ring'
   const instances = [...view.instances].sort((a, b) => compare(a.zone, b.zone) || compare(a.id, b.id))
   const indexes = new Map(instances.map(({ id }, index) => [id, index]))
+  const arcsIn = (ring: RingFacts['view']) =>
+    arcs((token) => {
+      const owner = ring.owner({ token })
+      return owner && indexes.get(owner.instance.id)
+    })
   return {
     key,
     instances: instances.map(({ id, zone, state, isHeartbeatHealthy, isReadOnly, tokens }) => ({
@@ -87,23 +92,19 @@ export function ringPicture(key: string, view: RingFacts['view']): RingPictureJs
       ownership: Number((shares.get(id)?.[of] ?? 0).toFixed(5)),
       effectiveOwnership: skipped.has(id) ? 0 : Number((effectiveShares.get(id)?.[of] ?? 0).toFixed(5)),
     })),
-    arcs: arcs(view, indexes),
-    effectiveArcs: arcs(serving, indexes),
+    arcs: arcsIn(view),
+    effectiveArcs: arcsIn(serving),
   }
 }
 
 const compare = (left: string, right: string): number => (left < right ? -1 : left > right ? 1 : 0)
 
-/**
- * Returns the run-length encoded owners of the segments. A segment belongs to the instance with the first token after
- * its midpoint.
- */
-function arcs(view: RingFacts['view'], indexes: ReadonlyMap<string, number>): RingPictureJson['arcs'] {
+/** Returns the run-length encoded owners of the segments. A segment belongs to the owner of its midpoint. */
+export function arcs(indexOfOwner: (token: number) => number | undefined): RingPictureJson['arcs'] {
   const result: [number, number][] = []
   for (let piece = 0; piece < PIECES; piece++) {
-    const owner = view.owner({ token: Math.floor(((piece + 0.5) * 2 ** 32) / PIECES) })
-    if (owner === undefined) break
-    const instance = indexes.get(owner.instance.id)!
+    const instance = indexOfOwner(Math.floor(((piece + 0.5) * 2 ** 32) / PIECES))
+    if (instance === undefined) break
     const last = result.at(-1)
     if (last?.[0] === instance) last[1]++
     else result.push([instance, 1])

@@ -5,6 +5,7 @@ export const rowKeys = {
   members: 'name',
   events: 'id',
   rings: 'key',
+  partitionRings: 'key',
   keys: 'key',
   changes: 'id',
   traffic: 'at',

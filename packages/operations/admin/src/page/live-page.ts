@@ -52,11 +52,11 @@ ${requestsCard}
 <div class="ring">
 <figure>
 <svg id="ring-picture" viewBox="-100 -100 200 200" role="img" aria-label="Ring"><g id="ring-drawing"></g><text id="ring-count" y="6"></text><text id="ring-noun" class="noun" y="22"></text></svg>
-<figcaption>Outside: the instance that serves each key range. Inside: each instance's total share<span class="zone">, with one circle per zone</span>.</figcaption>
+<figcaption><span id="ring-legend"></span><span class="zone">, with one circle per zone</span>.</figcaption>
 </figure>
-<div class="scroll" tabindex="0" role="group" aria-label="Instances of the ring">
+<div id="ring-table" class="scroll" tabindex="0" role="group" aria-label="Instances of the ring">
 <table>
-<thead><tr><th scope="col">Instance</th><th scope="col" class="zone wide">Zone</th><th scope="col">State</th><th scope="col" class="number">Serves</th></tr></thead>
+<thead><tr><th id="ring-first" scope="col">Instance</th><th id="ring-second" scope="col" class="zone wide">Zone</th><th scope="col">State</th><th id="ring-last" scope="col" class="number">Serves</th></tr></thead>
 <tbody id="ring-instances"></tbody>
 </table>
 </div>

@@ -1,11 +1,12 @@
 /** `hearsay doctor SEED…`: queries every member, and prints findings with their remedies. */
 import { checkSurvey, counted, type Finding, isFault, isIngesterRing, type Survey } from '@hearsay/admin/internal'
+import { PartitionState } from '@hearsay/ring'
 import type { Connection, ConnectionFlags } from '../connection.ts'
 import { exitCodes } from '../errors.ts'
 import { type Colour, jsonLine, painted, printable, type View } from '../output.ts'
 import { sleep } from '../system.ts'
 import { commandLine } from './shell.ts'
-import { takeSurvey } from './survey.ts'
+import { type Surveyed, takeSurvey } from './survey.ts'
 
 export interface DoctorFlags extends ConnectionFlags {
   readonly ring?: readonly string[]
@@ -38,10 +39,10 @@ export async function doctor(
   flags: DoctorFlags,
   view: View,
 ): Promise<{ readonly output: string; readonly status: number }> {
-  const { survey, findings } = await examine(connection, flags.ring)
-  const reported = findings.map((finding) => ({ ...finding, commands: commandsFor(finding, survey, flags) }))
+  const { surveyed, findings } = await examine(connection, flags.ring)
+  const reported = findings.map((finding) => ({ ...finding, commands: commandsFor(finding, surveyed.survey, flags) }))
   return {
-    output: view.json ? jsonLine(reportJson(survey, reported)) : reportText(survey, reported, view.colour),
+    output: view.json ? jsonLine(reportJson(surveyed, reported)) : reportText(surveyed, reported, view.colour),
     status: findings.some(isFault) ? exitCodes.findings : exitCodes.ok,
   }
 }
@@ -50,21 +51,21 @@ export async function doctor(
 async function examine(
   connection: Connection,
   expectedRings: readonly string[] | undefined,
-): Promise<{ readonly survey: Survey; readonly findings: readonly Finding[] }> {
+): Promise<{ readonly surveyed: Surveyed; readonly findings: readonly Finding[] }> {
   const first = await takeSurvey(connection, expectedRings)
   const suspected = checkSurvey(first.survey)
   const mayPass = (finding: Finding): boolean => isFault(finding) && transient.has(finding.code)
-  if (!suspected.some(mayPass)) return { survey: first.survey, findings: suspected }
+  if (!suspected.some(mayPass)) return { surveyed: first, findings: suspected }
   await sleep(SECOND_SURVEY_DELAY_MS)
   // Also query members found by the first survey, because the seeds may have restarted since then.
   const seeds = [...connection.seeds, ...first.survey.views.slice(0, 3).map(({ address }) => address)]
-  const { survey } = await takeSurvey({ ...connection, seeds }, expectedRings)
+  const surveyed = await takeSurvey({ ...connection, seeds }, expectedRings)
   // Match findings by member, since a fault's code can change between surveys, as when an unreachable member becomes
   // suspect.
   const before = new Set(suspected.filter(mayPass).flatMap(({ members = [] }) => members))
   const isConfirmed = (finding: Finding): boolean =>
     !mayPass(finding) || (finding.members ?? []).some((name) => before.has(name))
-  return { survey, findings: checkSurvey(survey).filter(isConfirmed) }
+  return { surveyed, findings: checkSurvey(surveyed.survey).filter(isConfirmed) }
 }
 
 /**
@@ -81,18 +82,30 @@ function commandsFor({ ring, instances = [] }: Finding, { views }: Survey, flags
     .map(({ id }) => commandLine('hearsay forget', options, [ring ?? '', id, ...seed]))
 }
 
-const reportJson = ({ views, silences, rings }: Survey, reported: readonly Reported[]): object => ({
+const reportJson = (
+  { survey: { views, silences, rings }, stored, partitionRings }: Surveyed,
+  reported: readonly Reported[],
+): object => ({
   healthy: !reported.some(isFault),
   members: views.map(({ name, address }) => ({ name, address })),
   unanswered: silences.map(({ address, reason }) => ({ address, reason })),
   rings: rings.map(({ key, store, view, assumed }) => ({ key, store, instances: view.instances.length, assumed })),
+  partitionRings: Array.from(partitionRings, ([key, { partitions }]) => ({
+    key,
+    store: stored.partitionRings.has(key) ? stored.blockOf(key)?.store : 'memberlist',
+    partitions: [...partitions.values()].filter(({ state }) => state !== PartitionState.Deleted).length,
+  })),
   findings: reported.filter(isFault),
   notes: reported.filter((each) => !isFault(each)),
 })
 
 const colours: Readonly<Record<Finding['severity'], Colour>> = { error: 'red', warning: 'yellow', note: 'gray' }
 
-function reportText({ views, rings }: Survey, reported: readonly Reported[], colour: boolean): string {
+function reportText(
+  { survey: { views, rings }, partitionRings }: Surveyed,
+  reported: readonly Reported[],
+  colour: boolean,
+): string {
   const blocks = reported.map(({ severity, code, summary, details, consequences = [], remedy, commands }) =>
     [
       `${painted(`${severity} ${code}`, colour ? colours[severity] : undefined)}: ${printable(summary)}`,
@@ -103,7 +116,8 @@ function reportText({ views, rings }: Survey, reported: readonly Reported[], col
     ].join('\n'),
   )
   const faults = reported.filter(isFault).length
-  const total = `${faults === 0 ? 'No findings' : counted(faults, 'finding')}. ${counted(views.length, 'member')} answered, with ${counted(rings.length, 'ring')}.`
+  const others = partitionRings.size === 0 ? '' : ` and ${counted(partitionRings.size, 'partition ring')}`
+  const total = `${faults === 0 ? 'No findings' : counted(faults, 'finding')}. ${counted(views.length, 'member')} answered, with ${counted(rings.length, 'ring')}${others}.`
   const assumptions = rings
     .filter(({ key, assumed }) => isIngesterRing(key) && assumed.length > 0)
     .map(({ key, assumed }) => `Assumed for ${printable(key)}: ${assumed.join(' ')}`)

@@ -2,7 +2,7 @@
 import { isIngesterRing, liveMembersOf, type Survey } from '@hearsay/admin/internal'
 import type { Config } from '@hearsay/config'
 import { runsHearsay } from '@hearsay/membership/internal'
-import type { MoveStatus } from '@hearsay/ring'
+import type { MoveStatus, PartitionRingDesc } from '@hearsay/ring'
 import type { Connection } from '../connection.ts'
 import { CommandError, exitCodes } from '../errors.ts'
 import { printable } from '../output.ts'
@@ -20,6 +20,7 @@ export interface Surveyed {
   readonly survey: Survey
   readonly crawled: Crawl
   readonly stored: Stored
+  readonly partitionRings: ReadonlyMap<string, PartitionRingDesc>
 }
 
 /**
@@ -71,7 +72,7 @@ export async function takeSurvey(connection: Connection, namedRings: readonly st
     unreadableRings: new Map([...[...crawled.unreadableRings].filter(isGossiped), ...stored.failures]),
     assumedPrimary: stored.assumedPrimary,
   }
-  return { survey, crawled, stored }
+  return { survey, crawled, stored, partitionRings }
 }
 
 /**
