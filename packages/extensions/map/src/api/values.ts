@@ -1,5 +1,5 @@
 /** Encodes and checks the values of a map. Replicas store only the bytes. */
-import { decodeData, encodeData } from '@hearsay/encoding/plain-data'
+import { decodeData, encodePooledData } from '@hearsay/encoding/plain-data'
 import { messageOf, type StandardSchema, validate } from '@hearsay/runtime/internal'
 import { MapError } from '../errors.ts'
 
@@ -19,7 +19,7 @@ const limit = {
 
 export function encodeValue(value: unknown): Uint8Array {
   if (value === undefined) throw invalid('the value is undefined. To remove a key, call delete()')
-  const bytes = encodeData(value, 'the value', invalid, limit)
+  const bytes = encodePooledData(value, 'the value', invalid, limit)
   if (bytes.length > MAX_MAP_VALUE_BYTES) throw limit.tooLarge()
   return bytes
 }

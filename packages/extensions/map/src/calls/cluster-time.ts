@@ -11,7 +11,9 @@ export interface ClusterTime {
 
 /** `clocks` has one reading of each member. */
 export function clusterTime(clocks: readonly number[]): ClusterTime {
-  const sorted = clocks.toSorted((a, b) => a - b)
+  // Nearly every call has two, and sorting would be its largest allocation.
+  const [a, b] = [clocks[0]!, clocks.at(-1)!]
+  const sorted = clocks.length === 2 ? [Math.min(a, b), Math.max(a, b)] : clocks.toSorted((x, y) => x - y)
   return {
     earliestMs: sorted[(sorted.length - 1) >> 1]!, // mutant: map-earliest-clock
     latestMs: sorted[sorted.length >> 1]!, // mutant: map-latest-clock
