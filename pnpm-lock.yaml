@@ -1236,6 +1236,9 @@ importers:
       '@hearsay/ring-stores':
         specifier: workspace:^
         version: link:../../packages/extensions/ring-stores
+      '@hearsay/runtime':
+        specifier: workspace:^
+        version: link:../../packages/support/runtime
       '@hearsay/sharding':
         specifier: workspace:^
         version: link:../../packages/extensions/sharding

@@ -15,7 +15,7 @@ import { aligned, markdown, withoutTargets } from '../table.mjs'
 
 const page = join(root, 'tests', 'measurements', 'map-speed.md')
 const outdir = join(root, 'tests', 'bench', '.build', 'map-speed')
-const PROGRAMS = ['member', 'redis-caller', 'express-server', 'express-client']
+const PROGRAMS = ['member', 'tables', 'redis-caller', 'express-server', 'express-client']
 const MEMBERS = 3
 const ROUNDS = 7
 const ROUND_MS = 400
@@ -37,6 +37,10 @@ const measures = {
     { ours: 'get', inFlight: 1, ...GET },
   ]),
   express,
+  floor: calls(', SQLite alone', { ...SMALL, isLocal: true }, [
+    { ours: 'set', inFlight: 64, ...GROUPED },
+    { ours: 'get', inFlight: 64, ...PIPELINED },
+  ]),
   large: calls(', 100 kB', { KEY_COUNT: '200', VALUE_LENGTH: '100000' }, [
     { ours: 'set', inFlight: 8, ...GROUPED },
     { ours: 'get', inFlight: 8, ...PIPELINED },
@@ -107,10 +111,10 @@ async function contest(row, ours, theirs, inFlight, rounds) {
 }
 
 /** The calls of one of three members, beside those of one client of Redis. */
-function calls(suffix, { hasFiles, ...sessions }, contests) {
+function calls(suffix, { hasFiles, isLocal, ...sessions }, contests) {
   return async ({ start, startThree, started, folder, rounds }) => {
     const envOf = (index) => ({ ...sessions, DATA_DIR: hasFiles ? join(folder, String(index)) : undefined })
-    const [member] = await startThree('member', envOf)
+    const [member] = isLocal ? [start('tables', sessions)] : await startThree('member', envOf)
     await member.ask(`run set 64 ${sessions.KEY_COUNT}`)
     const client = start('redis-caller', { ...sessions, SERVERS: await startRedis(MEMBERS, started) })
     const rows = []
