@@ -25,5 +25,5 @@ export const isDisposable = (bytes: Uint8Array): boolean => bytes.length >= MIN_
 
 /** States that the caller has finished with `bytes` and has kept no view of it. Frees it if it is marked. */
 export function dispose(bytes: Uint8Array): void {
-  if (isDisposable(bytes)) (bytes.buffer as ArrayBuffer).transfer(0)
+  if (bytes.length >= MIN_DISPOSABLE_BYTES && marked.delete(bytes)) (bytes.buffer as ArrayBuffer).transfer(0)
 }
