@@ -62,8 +62,9 @@ async function withProcesses(flags, use) {
 function writeSection({ heading, isSingleRun }, rows, about) {
   // A single run has no interval.
   const lines = withoutTargets(linesOf(rows)).map((cells) => (isSingleRun ? cells.slice(0, -1) : cells))
-  const parts = readFileSync(page, 'utf8').trimEnd().split('\n\n## ')
-  const at = parts.findIndex((part) => part.split('\n')[0] === heading)
-  parts[at < 0 ? parts.length : at] = [heading, '', about, '', ...markdown(lines, isNumber)].join('\n')
-  writeFileSync(page, `${parts.join('\n\n## ')}\n`)
+  const [introduction, ...parts] = readFileSync(page, 'utf8').trimEnd().split('\n\n## ')
+  const byHeading = new Map(parts.map((part) => [part.split('\n')[0], part]))
+  byHeading.set(heading, [heading, '', about, '', ...markdown(lines, isNumber)].join('\n'))
+  const ordered = Object.values(sections).flatMap((section) => byHeading.get(section.heading) ?? [])
+  writeFileSync(page, `${[introduction, ...ordered].join('\n\n## ')}\n`)
 }

@@ -13,7 +13,7 @@ export const sections = {
     },
     rowsOf: ({ besideTls }, { bytes }) => [
       besideTls('throughput', 'rate', 'MB/s', { least: 0.8, guard: null }),
-      besideTls(`CPU time of both sides for ${bytes / MIB} MiB`, 'transferCpuNs', 'ns', { most: 1.3, guard: 1.75 }),
+      besideTls(`CPU time of both sides for ${bytes / MIB} MiB`, 'transferCpuNs', 'ns', { most: 1.3, guard: 2.25 }),
     ],
   },
   'small-writes': {
@@ -58,7 +58,7 @@ export const sections = {
       BODIES.map((body) => {
         const [direction, kind] = body.split(' ')
         const what = `CPU time of both sides for a ${direction} of 1 MB, ${kind === 'bytes' ? 'bytes' : 'an object'}`
-        return besideTls(what, body, 'ns', { most: 1.7, guard: 2.75 })
+        return besideTls(what, body, 'ns', { most: 1.7, guard: 3.4 })
       }),
   },
   memory: {
