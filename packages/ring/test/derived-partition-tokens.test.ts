@@ -1,9 +1,11 @@
-// Goal: a partition without stored tokens receives the same keys as with them. Method: entries encoded by hand,
-// compared with a ring that stores its tokens.
+// Goal: a partition without stored tokens receives the same keys as with them. Method: entries encoded by hand from
+// the field numbers of dskit 89b1f36e, compared with a ring that stores its tokens. The expected merges are worked out
+// from the rules of that version, which no test runs.
 import { compressSnappy, uncompressSnappy } from '@hearsay/encoding'
 import type { UnixMs } from '@hearsay/kv/contract'
 import { expect, it } from 'vitest'
 import { partitionRingDesc } from '../src/partitions/merge-and-tombstones.ts'
+import { addPartition } from '../src/partitions/partition-ring-desc.ts'
 import { PartitionRingView } from '../src/partitions/partition-ring-view.ts'
 import { MAX_DERIVED_PARTITIONS } from '../src/partitions/token-schemes.ts'
 import { partitionTokens } from '../src/tokens/tokens.ts'
@@ -40,6 +42,47 @@ it('the scheme survives a merge with the copy of a member that has dropped it', 
   const stripped = ringOf({ 1: { ...active, stateTimestamp: 2 } })
   for (const ring of [merged(received, stripped), merged(stripped, received)])
     expect(ring.partitions.get(1)).toMatchObject({ tokenScheme: 1, stateTimestamp: 2 })
+})
+
+it("field 8 is the scheme's timestamp, also in JSON", () => {
+  // As above, with 300 as the varint ac 02.
+  const bytes = Uint8Array.of(0x0a, 15, 0x08, 1, 0x12, 11, 0x10, 2, 0x18, 1, 0x20, 1, 0x38, 1, 0x40, 0xac, 0x02)
+  const json = partitionRingDesc.toJson(partitionRingDesc.decode(compressSnappy(bytes)))
+  expect(json.partitions[1]).toMatchObject({ tokenScheme: 1, tokenSchemeTimestamp: 300 })
+  expect([...uncompressSnappy(partitionRingDesc.encode(partitionRingDesc.fromJson(json)), 100)]).toEqual([...bytes])
+})
+
+const storedAt = (tokenSchemeTimestamp: number) => ringOf({ 1: { ...stored(1), tokenSchemeTimestamp } })
+const derivedAt = (tokenSchemeTimestamp: number) => ringOf({ 1: { ...active, tokenScheme: 1, tokenSchemeTimestamp } })
+const FAR = 1e6
+
+it.each([
+  ['a switch to derived tokens', derivedAt(20), storedAt(10)],
+  ['a switch back to stored tokens', storedAt(30), derivedAt(20)],
+  ['a switch back from a scheme without a date', storedAt(30), derivedAt(0)],
+  ['the derived scheme in the same second', derivedAt(20), storedAt(20)],
+  ['a dated scheme against the copy of an older member', derivedAt(20), ringOf({ 1: active })],
+  ['any scheme against one from the far future', storedAt(0), derivedAt(FAR)],
+])('%s wins in either order of arrival', (_, winner, loser) => {
+  for (const ring of [merged(winner, loser), merged(loser, winner)]) expect(ring).toEqual(winner)
+})
+
+it('a switch back and a concurrent change of state are both kept', () => {
+  const inactive = { state: 'PartitionInactive', stateTimestamp: 40, tokenScheme: 1, tokenSchemeTimestamp: 20 }
+  const { tokens, ...fields } = merged(ringOf({ 1: inactive }), storedAt(30)).partitions.get(1)!
+  expect([tokens.length, fields]).toMatchObject([512, { state: 3, tokenScheme: 0, tokenSchemeTimestamp: 30 }])
+})
+
+it('a partition that is created again does not take the scheme of its tombstone', () => {
+  const removed = ringOf({ 1: { state: 'Deleted', stateTimestamp: 1000, tokenScheme: 1, tokenSchemeTimestamp: 1000 } })
+  expect(merged(removed, addPartition(removed, 1, NOW)).partitions.get(1)).toMatchObject({ state: 1, tokenScheme: 0 })
+})
+
+it('a scheme or a lock from the far future does not hide its partition', () => {
+  const far = { tokenScheme: 1, tokenSchemeTimestamp: FAR, stateChangeLocked: true, stateChangeLockedTimestamp: FAR }
+  const ring = ringOf({ 1: { ...active, ...far } })
+  expect(partitionRingDesc.implausible!(ring, NOW)).toHaveLength(2)
+  expect(partitionRingDesc.withoutImplausible!(ring, NOW)).toEqual(derivedAt(0))
 })
 
 it.each([

@@ -41,7 +41,8 @@ checkLaws(partitionRingDesc, {
         stateChangeLocked: pick([false, true]),
         stateChangeLockedTimestamp: time(),
         tokenScheme: pick([0, 1]),
-        unknown: pick([new Uint8Array(0), Uint8Array.of(0x40, 1), Uint8Array.of(0x40, 2)]),
+        tokenSchemeTimestamp: time(),
+        unknown: pick([new Uint8Array(0), Uint8Array.of(0x48, 1), Uint8Array.of(0x48, 2)]),
       })
     return PartitionRingDesc.empty.with(
       Array.from({ length: pick([0, 1, 3]) }, () => any(pick([-1, 0, 1, 2]))),

@@ -103,3 +103,16 @@ it('a lookup in a partition ring is refused with an explanation', async () => {
   const answer = await call('/api/v1/rings/parts/lookup?key=a')
   expect([answer.status, await answer.text()]).toEqual([404, expect.stringContaining('is a partition ring')])
 })
+
+it('an edited copy switches the token scheme of a partition, and back', async () => {
+  const { call, partitions } = await withPartitions()
+  for (const edit of [
+    { tokenScheme: 1, tokens: [] },
+    { tokenScheme: 0, tokens: [1, 11] },
+  ]) {
+    const copy = (await (await call('/api/v1/kv/parts')).json()) as { partitions: Record<string, object> }
+    Object.assign(copy.partitions[1]!, edit)
+    expect((await call('/api/v1/kv/parts', { method: 'PUT', body: copy })).status).toBe(200)
+    expect((await partitions())[0]).toMatchObject({ token_scheme: edit.tokenScheme })
+  }
+})

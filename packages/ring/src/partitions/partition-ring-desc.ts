@@ -57,13 +57,15 @@ function numberOf(prefix: string, states: States, name: string): number | undefi
   return Object.hasOwn(states, bare) ? states[bare] : undefined
 }
 
-/** One partition. Immutable. Timestamps are Unix seconds. State and lock are merged independently of each other. */
+/** One partition. Immutable. Timestamps are Unix seconds. Its state, lock and tokens are merged independently. */
 export interface PartitionDesc {
   readonly id: number
   /** The stored tokens, sorted ascending. Empty if `tokenScheme` is 1. Do not modify the array. */
   readonly tokens: Uint32Array
   /** Where readers get the tokens: from `tokens` (0), or by deriving them from the id (1). Others are preserved. */
   readonly tokenScheme: number
+  /** When the partition was created, or its token scheme last changed. Older writers leave it 0. */
+  readonly tokenSchemeTimestamp: Int64
   /** A `PartitionState` value. Unknown values are preserved. */
   readonly state: number
   /** When the state last changed. */
@@ -176,7 +178,9 @@ export function addPartition(ring: PartitionRingDesc, id: number, wallNow: numbe
   const former = ring.partitions.get(id)
   if (former !== undefined && !isDeletedPartition(former)) return ring
   const stateTimestamp = nextSecond(former?.stateTimestamp ?? 0, wallNow)
-  return ring.with([partition({ id, tokens: partitionTokens(id), state: PartitionState.Pending, stateTimestamp })], [])
+  const tokenSchemeTimestamp = nextSecond(former?.tokenSchemeTimestamp ?? 0, wallNow)
+  const tokens = partitionTokens(id)
+  return ring.with([partition({ id, tokens, tokenSchemeTimestamp, state: PartitionState.Pending, stateTimestamp })], [])
 }
 
 /**
@@ -271,6 +275,7 @@ const partitionRecord = recordCodec({
   stateChangeLocked: [5, 'bool'],
   stateChangeLockedTimestamp: [6, 'int64'],
   tokenScheme: [7, 'int32'],
+  tokenSchemeTimestamp: [8, 'int64'],
 })
 
 /** The protobuf codec of an owner. */
@@ -329,6 +334,7 @@ export interface PartitionJson {
   readonly stateChangeLocked?: boolean
   readonly stateChangeLockedTimestamp?: number | string
   readonly tokenScheme?: number
+  readonly tokenSchemeTimestamp?: number | string
 }
 
 /** An owner as dskit writes it in JSON. */
@@ -371,7 +377,7 @@ export function partitionRingFromJson(json: unknown): PartitionRingDesc {
 }
 
 function partitionToJson(each: PartitionDesc): PartitionJson {
-  const { id, stateChangeLocked, stateChangeLockedTimestamp, tokenScheme } = each
+  const { id, stateChangeLocked, stateChangeLockedTimestamp, tokenScheme, tokenSchemeTimestamp } = each
   return {
     tokens: Array.from(each.tokens),
     state: partitionStateName(each.state),
@@ -382,6 +388,7 @@ function partitionToJson(each: PartitionDesc): PartitionJson {
       ? {}
       : { stateChangeLockedTimestamp: int64ToJson(stateChangeLockedTimestamp) }),
     ...(tokenScheme === 0 ? {} : { tokenScheme }),
+    ...(tokenSchemeTimestamp === 0 ? {} : { tokenSchemeTimestamp: int64ToJson(tokenSchemeTimestamp) }),
   }
 }
 
@@ -397,6 +404,7 @@ function partitionFromJson(json: unknown, id: number, path: string): PartitionDe
     stateChangeLocked: boolean(fields.stateChangeLocked, `${path}.stateChangeLocked`),
     stateChangeLockedTimestamp: timestamp(fields.stateChangeLockedTimestamp, `${path}.stateChangeLockedTimestamp`),
     tokenScheme: int32(fields.tokenScheme, `${path}.tokenScheme`),
+    tokenSchemeTimestamp: timestamp(fields.tokenSchemeTimestamp, `${path}.tokenSchemeTimestamp`),
   })
 }
 

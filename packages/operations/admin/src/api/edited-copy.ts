@@ -83,7 +83,11 @@ const collections = new Map<string, readonly Collection[]>([
   [
     'partitionRingDesc',
     [
-      ringEntries('partitions', { stateTimestamp: 'state', stateChangeLockedTimestamp: 'stateChangeLocked' }),
+      ringEntries('partitions', {
+        stateTimestamp: 'state',
+        stateChangeLockedTimestamp: 'stateChangeLocked',
+        tokenSchemeTimestamp: 'tokenScheme',
+      }),
       ringEntries('owners', { updatedTimestamp: undefined }),
     ],
   ],
@@ -282,7 +286,7 @@ const REPLACE = 'to replace the whole value, send If-Match with its ETag or *'
 
 function remedyFor({ type, isReplacement }: Write): string {
   if (type.codecId === 'partitionRingDesc')
-    return `a partition's tokens cannot be edited${isReplacement ? '' : `; ${REPLACE}`}`
+    return `a partition's tokens change only with its tokenScheme${isReplacement ? '' : `; ${REPLACE}`}`
   return isReplacement ? `a ${type.codecId} cannot be changed in this way` : REPLACE
 }
 

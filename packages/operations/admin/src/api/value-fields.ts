@@ -27,7 +27,7 @@ const shapes = new Map<string, Shape>([
     'partitionRingDesc',
     {
       partitions: {
-        ...fields('tokens', 'tokenScheme', 'state', 'stateTimestamp', 'id'),
+        ...fields('tokens', 'tokenScheme', 'tokenSchemeTimestamp', 'state', 'stateTimestamp', 'id'),
         ...fields('stateChangeLocked', 'stateChangeLockedTimestamp'),
       },
       owners: fields('ownedPartition', 'state', 'updatedTimestamp'),

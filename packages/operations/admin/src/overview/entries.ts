@@ -97,7 +97,7 @@ function record(unit: TimeUnit, times: readonly string[], renewed?: string) {
 }
 
 const instance = record('s', ['registered_timestamp', 'read_only_updated_timestamp'], 'timestamp')
-const partition = record('s', ['stateTimestamp', 'stateChangeLockedTimestamp'])
+const partition = record('s', ['stateTimestamp', 'stateChangeLockedTimestamp', 'tokenSchemeTimestamp'])
 const owner = record('s', ['updatedTimestamp'])
 const replica = record('ms', ['deleted_at', 'elected_at'], 'received_at')
 const beacon = record('ms', ['deleted_at'], 'published_at')
