@@ -51,6 +51,7 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'leave-outlasts-drop' },
   { changeset: 'ended-instances-are-given-up' },
   { changeset: 'restarts-wait-for-dns' },
+  { changeset: 'rings-have-dskits-time-limit' },
   { changeset: 'streams-discard-nothing-silently' },
   { changeset: 'leave-waits-for-stream-handlers' },
 ]

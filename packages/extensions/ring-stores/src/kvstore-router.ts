@@ -91,6 +91,7 @@ export function routeKvstores(
     watch: (key, options) => storeOf(key).watch(key, options),
     entry: (key) => storeOf(key).entry?.(key),
     saved: (key, type) => storeOf(key).saved?.(key, type),
+    maxRingSkewMs: (key) => storeOf(key).maxRingSkewMs?.(key),
     remembered: (key) => storeOf(key).remembered?.(key) ?? [],
     adopt: (key, ...rest) => storeOf(key).adopt?.(key, ...rest),
     whenDelivered: (key, signal) => storeOf(key).whenDelivered?.(key, signal),

@@ -175,6 +175,11 @@ export class MultiRingStore implements RingStore {
   }
 
   /** @internal */
+  maxRingSkewMs(key: string): number | undefined {
+    return this.#store.maxRingSkewMs?.(key)
+  }
+
+  /** @internal */
   remembered(key: string): readonly string[] {
     return this.#store.remembered?.(key) ?? []
   }

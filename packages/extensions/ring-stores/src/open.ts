@@ -55,6 +55,7 @@ export function openRingStore(settings: KvstoreSettings, { gossip, logger }: Ope
     watch: (key, options) => store.watch(key, options),
     entry: (key) => store.entry?.(key),
     saved: (key, type) => store.saved?.(key, type),
+    maxRingSkewMs: (key) => store.maxRingSkewMs?.(key),
     remembered: (key) => store.remembered?.(key) ?? [],
     adopt: (...args) => store.adopt?.(...args),
     whenDelivered: (key, signal) => store.whenDelivered?.(key, signal),

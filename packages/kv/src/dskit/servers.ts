@@ -31,7 +31,7 @@ export class DskitServers {
 
   constructor(options: DskitServersOptions) {
     this.#options = options
-    options.machine.foreignEntries.isEnabled = true
+    options.machine.runBesideDskit()
     void this.#run()
   }
 

@@ -1,6 +1,7 @@
 /** Turns local edits and deletions into merges, under this store's writer name. */
 
 import { type Known, NEVER, type TypeRules } from '../rules/type-rules.ts'
+import { isRing } from '../types/dskit-codecs.ts'
 import { asUnixMs, type UnixMs } from '../types/system.ts'
 import type { ImplausibleEntry } from '../types/value-type.ts'
 import { writerName } from '../values/common.ts'
@@ -76,14 +77,17 @@ export class LocalWriter {
   #timeProblem(key: string, rules: TypeRules, state: unknown): Error | undefined {
     const { type } = rules
     if (!type.withoutImplausible) return undefined
-    const { plausibleNow } = rules.timesOf(this.#replica.clock.times)
+    const { times } = this.#replica.clock
+    const { plausibleNow } = rules.timesOf(times)
     const added = type.implausible?.(state, plausibleNow) ?? []
     if (added.length === 0) return undefined
     const known = type.implausible?.(this.#replica.knownState(type, key) ?? type.empty(), plausibleNow) ?? []
     const found = added.find(
       (each) => !known.some((old) => old.name === each.name && old.timestampMs === each.timestampMs),
     )
-    return found && new Error(futureProblem(found))
+    return (
+      found && new Error(futureProblem(found, times.isBesideDskit && isRing(type.codecId) ? 'ten minutes' : 'an hour'))
+    )
   }
 }
 
@@ -95,8 +99,8 @@ function lastRemovalOf({ type, rules, state }: Entry): UnixMs {
   return asUnixMs(latestMs)
 }
 
-function futureProblem({ name, timestampMs }: ImplausibleEntry): string {
+function futureProblem({ name, timestampMs }: ImplausibleEntry, limit: string): string {
   const date = new Date(timestampMs)
   const time = Number.isNaN(date.getTime()) ? `${timestampMs} ms after 1970` : date.toISOString()
-  return `${JSON.stringify(name)} has the timestamp ${time}, more than an hour ahead of the local clock`
+  return `${JSON.stringify(name)} has the timestamp ${time}, more than ${limit} ahead of the local clock`
 }

@@ -225,6 +225,12 @@ export class KvMachine {
     return this.table.byKey.size
   }
 
+  /** Applies the rules for running beside dskit members, from the next input on. */
+  runBesideDskit(): void {
+    this.foreignEntries.isEnabled = true
+    this.#replica.clock.isBesideDskit = true
+  }
+
   /** Time from the last input until a timestamp of a declared type is no longer rejected as too far ahead. */
   msUntilPlausible(codecId: string, timestampMs: number): number {
     const { types, clock } = this.#replica

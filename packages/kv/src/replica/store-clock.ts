@@ -30,6 +30,8 @@ export class StoreClock {
   // Invariant: after the first reading, `#latestMs` is not before `times.orderNow`.
   /** The current clock readings. */
   times: Times = timesAt(asUnixMs(0))
+  /** See {@link Times.isBesideDskit}. */
+  isBesideDskit = false
   /** Monotonic time of {@link times}. */
   #now: number | undefined
   /** A high-water mark of `orderNow`. It is reset if it gets too far ahead for other members to accept. */
@@ -43,7 +45,8 @@ export class StoreClock {
     const before = this.times
     const elapsedMs = now - (this.#now ?? Number.NaN)
     this.#now = now
-    this.times = timesIn(cluster, wallNow)
+    const times = timesIn(cluster, wallNow)
+    this.times = this.isBesideDskit ? { ...times, isBesideDskit: true } : times
     const { orderNow, plausibleNow } = this.times
     // Advance the high-water mark at half speed: a clock that was set back can catch up, and successive timestamps
     // still differ.

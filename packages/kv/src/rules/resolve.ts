@@ -1,10 +1,10 @@
 /** Resolves a value type into its rules. No other code of the store tests which kind of type it has. */
 
-import { SOFT_STATE_CODECS } from '../types/dskit-codecs.ts'
+import { isRing, SOFT_STATE_CODECS } from '../types/dskit-codecs.ts'
 import type { AnyValueType } from '../types/value-type.ts'
 import { builtInTraits } from '../values/built-in-types.ts'
 import type { BuiltIn } from '../values/traits.ts'
-import { sticky } from './sticky.ts'
+import { sticky, stickyRing } from './sticky.ts'
 import { timestamped } from './timestamped.ts'
 import type { TypeRules } from './type-rules.ts'
 
@@ -32,7 +32,7 @@ function resolve(type: AnyValueType): TypeRules {
   const frozen = isPackable ? origin('empty') : undefined
   const empty = frozen?.type.empty()
   return {
-    ...(type.writtenAfter ? timestamped : sticky),
+    ...(type.writtenAfter ? timestamped : isRing(type.codecId) ? stickyRing : sticky),
     type,
     logs: !type.writtenAfter ? 'nothing' : logsParts ? 'parts' : 'keys',
     hasDurableParts: isSoftState && type.onlyDurable !== undefined,

@@ -3,7 +3,8 @@
  * are dropped only in merges, and only the local wall clock is used.
  */
 
-import { asUnixMs } from '../types/system.ts'
+import { MAX_DSKIT_RING_SKEW_MS } from '../types/dskit-codecs.ts'
+import { asUnixMs, MAX_CLOCK_SKEW_MS } from '../types/system.ts'
 import { hasVisible } from './states.ts'
 import { outranks } from './type-precedence.ts'
 import type { Incoming, Joined, NoMerge, OrderingRules, StoredValue, Times } from './type-rules.ts'
@@ -23,7 +24,17 @@ export const sticky: OrderingRules = {
   coalescible: () => undefined,
 }
 
-function join(stored: StoredValue | undefined, incoming: Incoming, { wallNow }: Times): Joined | NoMerge {
+/** Beside dskit, a ring has dskit's limit on future timestamps, so that both keep the same entry of an instance. */
+export const stickyRing: OrderingRules = {
+  ...sticky,
+  timesOf(times) {
+    if (!times.isBesideDskit) return sticky.timesOf(times)
+    const plausibleNow = asUnixMs(times.wallNow + MAX_DSKIT_RING_SKEW_MS - MAX_CLOCK_SKEW_MS)
+    return { ...timesAt(times.wallNow), plausibleNow }
+  },
+}
+
+function join(stored: StoredValue | undefined, incoming: Incoming, { wallNow, plausibleNow }: Times): Joined | NoMerge {
   const isOtherType = stored !== undefined && stored.type.codecId !== incoming.type.codecId
   const isConflict = isOtherType && (stored.rules.isDeletionSticky || hasVisible(stored.type, stored.state))
   if (isConflict && (incoming.deleted || incoming.writer !== undefined || !outranks(incoming.type, stored.type)))
@@ -33,7 +44,9 @@ function join(stored: StoredValue | undefined, incoming: Incoming, { wallNow }: 
   if (current === undefined && incoming.deleted) return 'unchanged'
   const type = current?.type ?? incoming.type
   const mode = current !== undefined && incoming.mode === 'replace' ? 'replace' : 'merge'
-  const { state, change } = type[mode](current?.state ?? type.empty(), incoming.state, wallNow, incoming.writer)
+  const context = plausibleNow === wallNow ? undefined : { expiryNow: wallNow, stampMs: wallNow }
+  const base = current?.state ?? type.empty()
+  const { state, change } = type[mode](base, incoming.state, plausibleNow, incoming.writer, context)
   const wasDeleted = current?.deleted ?? false
   const before = current?.deletedAt ?? NEVER
   const isDeletion = incoming.deleted && incoming.deletedAt > before

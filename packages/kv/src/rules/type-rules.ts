@@ -100,9 +100,11 @@ export interface Times {
   readonly orderNow: UnixMs
   /**
    * The reference for rejecting future timestamps. It is earlier than `wallNow` only if the local clock is clearly
-   * wrong, so that peers with slow clocks cannot invalidate stored data.
+   * wrong, so that peers with slow clocks cannot invalidate stored data, or if a stricter limit applies to the type.
    */
   readonly plausibleNow: UnixMs
+  /** Whether the member uses dskit's transport, so that any peer may be a dskit member. */
+  readonly isBesideDskit?: boolean
 }
 
 export const timesAt = (wallNow: UnixMs): Times => ({ wallNow, orderNow: wallNow, plausibleNow: wallNow })

@@ -9,6 +9,9 @@ const BEACON_CODEC = 'propagationDelayTracker'
 
 export const isRing = (codecId: string): boolean => codecId === RING_CODEC || codecId === PARTITION_RING_CODEC
 
+/** Maximum clock skew for rings, with dskit's transport. @limit */
+export const MAX_DSKIT_RING_SKEW_MS = 600_000
+
 /** Whether timers rewrite the value for as long as its writers run. */
 export const isPeriodic = (codecId: string): boolean => isRing(codecId) || codecId === BEACON_CODEC
 

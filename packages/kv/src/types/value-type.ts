@@ -55,6 +55,7 @@ export type FindRemoval = (part: string) => Omit<Removal, 'part'> | undefined
 export interface MergeContext {
   /**
    * The local wall clock, for expiry deadlines. `wallNow` can be later, so that an edit is ordered after a deletion.
+   * For a ring beside dskit it is earlier, so that fewer future timestamps count as plausible.
    */
   readonly expiryNow: UnixMs
   /** The earliest timestamp for a local edit. */

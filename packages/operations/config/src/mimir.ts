@@ -27,7 +27,8 @@ export const keysOfMimir: Readonly<Record<string, ReadonlySet<string>>> = {
     log_request_at_info_level_enabled log_request_exclude_headers_list log_request_headers log_source_ips_enabled
     log_source_ips_full log_source_ips_header log_source_ips_regex proxy_protocol_enabled register_instrumentation
     report_grpc_codes_in_instrumentation_label_enabled throughput_latency_cutoff throughput_unit tls_cipher_suites
-    tls_min_version trace_request_exclude_headers_list trace_request_headers
+    tls_curve_preferences tls_min_version trace_request_exclude_headers_list trace_request_headers
+    enable_open_metrics_text_created_samples metrics_cache_duration
   `),
   // Cortex has this key beside dskit's packet_dial_timeout and packet_write_timeout.
   memberlist: words('packet_read_timeout'),

@@ -32,6 +32,8 @@ export interface OwnEntryOptions {
   readonly heartbeatPeriodMs: number
   /** @internal Whether heartbeats may pause now. Default: never. */
   readonly allowsPause?: (() => boolean) | undefined
+  /** @internal Returns how far ahead the store accepts timestamps. Default: `MAX_SKEW_MS`. */
+  readonly maxSkewMs?: (() => number | undefined) | undefined
   /** The items and the tokens of an instance with `handover`, which its moves change. */
   readonly moves?:
     | { readonly marks: readonly (readonly [bigint, bigint])[]; readonly tokens: Uint32Array | undefined }
@@ -184,16 +186,19 @@ export class OwnEntry {
     const versions = moves ? new Map([...given, ...moves.marks]) : given
     const existing = ring.get(id)
     const known = liveEntry(ring, id)
-    const before = known ?? this.#last
     const now = Math.floor(wallNow / 1000)
+    // An entry from before the clock was set back returns once peers accept its date. It lacks the changes since.
+    const hasReturned = known && this.#last && known.timestamp > Math.max(now, Number(this.#last.timestamp) + 1)
+    const before = hasReturned ? this.#last : (known ?? this.#last)
+    const maxSkewMs = this.#options.maxSkewMs?.()
     // Use the smallest timestamp that supersedes the stored entry, because a future timestamp keeps a crashed instance
     // healthy.
     const timestamp =
       existing === undefined
-        ? Math.max(now + aheadSeconds, nextSecond(this.#last?.timestamp ?? 0, wallNow))
-        : nextSecond(existing.timestamp, wallNow)
+        ? Math.max(now + aheadSeconds, nextSecond(this.#last?.timestamp ?? 0, wallNow, maxSkewMs))
+        : nextSecond(existing.timestamp, wallNow, maxSkewMs)
     const isNewFlag = this.#readOnly !== undefined && this.#readOnly !== (before?.readOnly ?? false)
-    const isRegistered = known !== undefined && isPlausible(known.registeredTimestamp, wallNow)
+    const isRegistered = known !== undefined && isPlausible(known.registeredTimestamp, wallNow, maxSkewMs)
     const stated = withKept(versions, this.isKept, place.state === InstanceState.LEAVING)
     const wasNew = before
       ? isNew(before.versions)
@@ -223,9 +228,9 @@ export class OwnEntry {
       isPaused &&
       known !== undefined &&
       isPausing(known, wallNow) &&
-      isPlausible(known.timestamp, wallNow) &&
       differsOnlyInTimestamp(known, entry.with({ versions: withPause(stated, pauseOf(known)) }))
-    const next = isAhead || isSkipped ? ring : ring.with([[id, entry]])
+    const isCurrent = (isAhead || isSkipped) && isPlausible(known!.timestamp, wallNow, maxSkewMs)
+    const next = isCurrent ? ring : ring.with([[id, entry]])
     const repairs: Repair[] = []
     if (known !== undefined && !isRegistered) repairs.push('registered-timestamp')
     if (known !== undefined && stateNumber(stateName(known.state)) === undefined) repairs.push('state')

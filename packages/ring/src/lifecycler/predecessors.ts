@@ -120,7 +120,10 @@ export class Predecessors {
     const fields = { tokens, registeredTimestamp: Math.floor(wallNow / 1000) }
     // A new entry gets the lowest valid timestamp, or that of its tombstone. The lifecycler then raises it.
     const entry = own
-      ? own.with({ ...fields, timestamp: nextSecond(own.timestamp, wallNow) })
+      ? own.with({
+          ...fields,
+          timestamp: nextSecond(own.timestamp, wallNow, this.#options.store.maxRingSkewMs?.(this.#options.key)),
+        })
       : new InstanceDesc({ ...fields, addr: address, state: inherited.state, timestamp: ring.get(id)?.timestamp ?? 1 })
     return remaining.with([[id, entry]])
   }

@@ -512,6 +512,7 @@ function lifecyclerOf(
     instance: { ...instance, versions },
     tokenCount,
     heartbeatPeriodMs,
+    maxSkewMs: () => options.store.maxRingSkewMs?.(options.key),
     allowsPause: mayPause ? () => cluster.allowsPause(heartbeatTimeoutMs) : undefined,
     generator: join.generator ?? randomTokens(() => system.random()),
   }

@@ -132,7 +132,7 @@ export class OwnInstances {
       // look like a fresh heartbeat.
       const wallNow = this.#system.wallNow()
       const lastSecond = Math.floor(impliedHeartbeatMs(entry, wallNow - stoppedForMs, undefined) / 1000)
-      const timestamp = Math.min(lastSecond + 1, nextSecond(entry.timestamp, wallNow))
+      const timestamp = Math.min(lastSecond + 1, nextSecond(entry.timestamp, wallNow, this.#store.maxRingSkewMs?.(key)))
       corrections.push([id, entry.with({ versions, timestamp })])
     })
     return corrections

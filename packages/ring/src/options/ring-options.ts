@@ -83,6 +83,8 @@ export interface RingStore {
   whenDelivered?(key: string, signal: AbortSignal): Promise<void> | undefined
   /** @internal The entries of other programs that may be outdated, and so justify no automatic edit. */
   remembered?(key: string): readonly string[]
+  /** @internal How far ahead of the clock the store accepts a ring's timestamps. Default: `MAX_SKEW_MS`. */
+  maxRingSkewMs?(key: string): number | undefined
   /** @internal The value in the member's snapshot, if some of its entries were not restored. */
   saved?<State>(key: string, type: ValueType<State>): State | undefined
   /** @internal Records that an entry is this member's own, although it had no need to write it. */

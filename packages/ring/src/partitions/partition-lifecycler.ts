@@ -17,6 +17,7 @@ import {
   PartitionState,
   removeOwner,
   removePartition,
+  withPlausibleDates,
 } from './partition-ring-desc.ts'
 
 /** Options of a {@link PartitionLifecycler}. Times are in milliseconds. */
@@ -85,6 +86,7 @@ type Phase = 'idle' | 'waiting' | 'joining' | 'running' | 'removing' | 'gone'
 export class PartitionLifecycler {
   readonly #options: PartitionLifecyclerOptions
   readonly #outdated: () => readonly string[]
+  readonly #maxSkewMs: () => number | undefined
   /** The name of this instance's owner entry. */
   readonly ownerName: string
   // Invariant: at most one edit is in flight. Between the start and the end, there is either that edit or a deadline.
@@ -105,8 +107,16 @@ export class PartitionLifecycler {
   #wallNow = 0 as UnixMs
   #effects: PartitionLifecyclerEffect[] = []
 
-  /** `outdated` returns the names of the entries that may have changed unnoticed. */
-  constructor(options: PartitionLifecyclerOptions, outdated: () => readonly string[] = () => []) {
+  /**
+   * `outdated` returns the names of the entries that may have changed unnoticed, and `maxSkewMs` how far ahead the
+   * store accepts timestamps.
+   */
+  constructor(
+    options: PartitionLifecyclerOptions,
+    outdated: () => readonly string[] = () => [],
+    maxSkewMs: () => number | undefined = () => undefined,
+  ) {
+    this.#maxSkewMs = maxSkewMs
     this.#outdated = outdated
     this.#options = options
     this.ownerName = options.ownsSeveral ? ownerName(options.instanceId, options.partition) : options.instanceId
@@ -165,7 +175,10 @@ export class PartitionLifecycler {
       const ring = this.#isSuperseded(latest, wallNow) ? this.#registered(latest, wallNow) : latest
       // A decision from an outdated copy would override what other programs have done since.
       const outdated = this.#outdated()
-      const next = outdated.includes(String(options.partition)) ? ring : activated(ring, options, self, wallNow)
+      if (outdated.includes(String(options.partition))) return ring
+      const maxSkewMs = this.#maxSkewMs()
+      const dated = withPlausibleDates(ring, this.ownerName, options.partition, wallNow, maxSkewMs)
+      const next = activated(dated, options, self, wallNow, maxSkewMs)
       return outdated.length > 0 ? next : withoutAbandoned(next, options, wallNow)
     })
   }
@@ -187,8 +200,8 @@ export class PartitionLifecycler {
   /** Returns the ring with this owner's entry, and with its partition if `createPartition` is set. */
   #registered(ring: PartitionRingDesc, wallNow: UnixMs): PartitionRingDesc {
     const { partition, createPartition = true } = this.#options
-    const complete = createPartition ? addPartition(ring, partition, wallNow) : ring
-    const next = addOwner(complete, this.ownerName, partition, wallNow)
+    const complete = createPartition ? addPartition(ring, partition, wallNow, this.#maxSkewMs()) : ring
+    const next = addOwner(complete, this.ownerName, partition, wallNow, this.#maxSkewMs())
     // The timestamp is recorded inside the edit, because an operator may remove the entry before the store reports this
     // write.
     this.#ownedSince = Number(next.owners.get(this.ownerName)!.updatedTimestamp)
@@ -208,7 +221,7 @@ export class PartitionLifecycler {
   /** Adds or removes this owner's entry, depending on the phase. */
   #write(): void {
     const wallNow = this.#wallNow
-    if (this.#phase === 'removing') this.#edit((ring) => removeOwner(ring, this.ownerName, wallNow))
+    if (this.#phase === 'removing') this.#edit((ring) => removeOwner(ring, this.ownerName, wallNow, this.#maxSkewMs()))
     else this.#edit((ring) => this.#registered(ring, wallNow))
   }
 
@@ -305,6 +318,7 @@ function activated(
   { partition, minOwners = 1, minOwnerAgeMs = 10_000 }: PartitionLifecyclerOptions,
   self: { readonly name: string; readonly ageMs: number },
   wallNow: UnixMs,
+  maxSkewMs: number | undefined,
 ): PartitionRingDesc {
   const ours = ring.partitions.get(partition)
   if (ours?.state !== PartitionState.Pending || ours.stateChangeLocked) return ring
@@ -313,7 +327,7 @@ function activated(
     state === OwnerState.Active &&
     (Number(updatedTimestamp) * 1000 < wallNow - minOwnerAgeMs || (name === self.name && self.ageMs > minOwnerAgeMs))
   const count = [...ring.owners].filter(isSettled).length
-  return count < minOwners ? ring : changePartitionState(ring, partition, PartitionState.Active, wallNow)
+  return count < minOwners ? ring : changePartitionState(ring, partition, PartitionState.Active, wallNow, maxSkewMs)
 }
 
 /** Removes other partitions that were Inactive for too long and have no owners. */

@@ -5,7 +5,7 @@ import { assertEntrySize, MAX_RING_BYTES } from '../instances/decode.ts'
 import { MapField } from '../instances/encode.ts'
 import { type Int64, tokenList } from '../instances/instance-desc.ts'
 import { boolean, fail, int32, int64ToJson, mapOf, object, show, text, timestamp, tokens } from '../instances/json.ts'
-import { nextSecond } from '../instances/merge-and-tombstones.ts'
+import { isPlausible, nextSecond } from '../instances/merge-and-tombstones.ts'
 import { readMapEntry, recordCodec } from '../instances/protobuf-record.ts'
 import { printAs } from '../printing.ts'
 import { partitionTokens } from '../tokens/tokens.ts'
@@ -163,7 +163,7 @@ export function ownerInstanceId(name: string): string {
 
 /*
  * Edits are functions from ring to ring, for `RingStore.update`. Each returns the same ring if nothing changes. A
- * changed entry gets its timestamp from `nextSecond`.
+ * changed entry gets its timestamp from `nextSecond`, which explains `maxSkewMs`.
  */
 
 /** The allowed partition state transitions. */
@@ -174,11 +174,16 @@ const allowedChanges: { readonly [from: number]: readonly number[] } = {
 }
 
 /** Adds a Pending partition with the tokens derived from its id. An existing partition is left unchanged. */
-export function addPartition(ring: PartitionRingDesc, id: number, wallNow: number): PartitionRingDesc {
+export function addPartition(
+  ring: PartitionRingDesc,
+  id: number,
+  wallNow: number,
+  maxSkewMs?: number,
+): PartitionRingDesc {
   const former = ring.partitions.get(id)
   if (former !== undefined && !isDeletedPartition(former)) return ring
-  const stateTimestamp = nextSecond(former?.stateTimestamp ?? 0, wallNow)
-  const tokenSchemeTimestamp = nextSecond(former?.tokenSchemeTimestamp ?? 0, wallNow)
+  const stateTimestamp = nextSecond(former?.stateTimestamp ?? 0, wallNow, maxSkewMs)
+  const tokenSchemeTimestamp = nextSecond(former?.tokenSchemeTimestamp ?? 0, wallNow, maxSkewMs)
   const tokens = partitionTokens(id)
   return ring.with([partition({ id, tokens, tokenSchemeTimestamp, state: PartitionState.Pending, stateTimestamp })], [])
 }
@@ -192,6 +197,7 @@ export function changePartitionState(
   id: number,
   state: number,
   wallNow: number,
+  maxSkewMs?: number,
 ): PartitionRingDesc {
   const before = existing(ring, id)
   const from = partitionStateName(before.state)
@@ -203,7 +209,7 @@ export function changePartitionState(
     )
   if (before.stateChangeLocked)
     throw new RingError('PARTITION_LOCKED', `partition ${id}: its state is locked as ${from}`)
-  return ring.with([{ ...before, state, stateTimestamp: nextSecond(before.stateTimestamp, wallNow) }], [])
+  return ring.with([{ ...before, state, stateTimestamp: nextSecond(before.stateTimestamp, wallNow, maxSkewMs) }], [])
 }
 
 /** Locks the state of a partition against changes, or unlocks it. Throws {@link RingError} PARTITION_UNKNOWN. */
@@ -212,10 +218,11 @@ export function lockPartition(
   id: number,
   stateChangeLocked: boolean,
   wallNow: number,
+  maxSkewMs?: number,
 ): PartitionRingDesc {
   const before = existing(ring, id)
   if (before.stateChangeLocked === stateChangeLocked) return ring
-  const stateChangeLockedTimestamp = nextSecond(before.stateChangeLockedTimestamp, wallNow)
+  const stateChangeLockedTimestamp = nextSecond(before.stateChangeLockedTimestamp, wallNow, maxSkewMs)
   return ring.with([{ ...before, stateChangeLocked, stateChangeLockedTimestamp }], [])
 }
 
@@ -231,10 +238,11 @@ export function addOwner(
   name: string,
   ownedPartition: number,
   wallNow: number,
+  maxSkewMs?: number,
 ): PartitionRingDesc {
   const before = ring.owners.get(name)
   if (before?.state === OwnerState.Active && before.ownedPartition === ownedPartition) return ring
-  const updatedTimestamp = nextSecond(before?.updatedTimestamp ?? 0, wallNow)
+  const updatedTimestamp = nextSecond(before?.updatedTimestamp ?? 0, wallNow, maxSkewMs)
   return ring.with([], [[name, owner({ ...before, ownedPartition, state: OwnerState.Active, updatedTimestamp })]])
 }
 
@@ -242,11 +250,38 @@ export function addOwner(
  * Removes an owner. A tombstone is written even if the owner is unknown, because its entry may still be in flight, and
  * owners have no heartbeat that could time out.
  */
-export function removeOwner(ring: PartitionRingDesc, name: string, wallNow: number): PartitionRingDesc {
+export function removeOwner(
+  ring: PartitionRingDesc,
+  name: string,
+  wallNow: number,
+  maxSkewMs?: number,
+): PartitionRingDesc {
   const before = ring.owners.get(name)
   if (before !== undefined && isDeletedOwner(before)) return ring
-  const updatedTimestamp = nextSecond(before?.updatedTimestamp ?? 0, wallNow)
+  const updatedTimestamp = nextSecond(before?.updatedTimestamp ?? 0, wallNow, maxSkewMs)
   return ring.with([], [[name, owner({ ...before, state: OwnerState.Deleted, updatedTimestamp })]])
+}
+
+/**
+ * Moves the timestamps of an owner and its partition to the present, if they are too far ahead for peers to accept.
+ * They have no heartbeats, so nothing else would after the clock was corrected.
+ */
+export function withPlausibleDates(
+  ring: PartitionRingDesc,
+  name: string,
+  id: number,
+  wallNow: number,
+  maxSkewMs?: number,
+): PartitionRingDesc {
+  function redated<Entry extends object>(entry: Entry, ...fields: (keyof Entry)[]): Entry[] {
+    const far = fields.filter((field) => !isPlausible(entry[field] as Int64, wallNow, maxSkewMs))
+    const dates = Object.fromEntries(far.map((field) => [field, Math.floor(wallNow / 1000)]))
+    return far.length === 0 ? [] : [{ ...entry, ...dates }]
+  }
+  const [ours, entry] = [ring.partitions.get(id), ring.owners.get(name)]
+  const partitions = ours ? redated(ours, 'stateTimestamp', 'stateChangeLockedTimestamp', 'tokenSchemeTimestamp') : []
+  const owners = (entry ? redated(entry, 'updatedTimestamp') : []).map((each) => [name, each] as const)
+  return partitions.length + owners.length === 0 ? ring : ring.with(partitions, owners)
 }
 
 function existing(ring: PartitionRingDesc, id: number): PartitionDesc {

@@ -614,8 +614,8 @@ export type WarningCode =
    */
   | 'HEARSAY_TOPIC_MESSAGE_INVALID'
   /**
-   * A value was rejected because its timestamp is more than an hour in the future. Fix: synchronize the clock of the
-   * `writer` or of this machine.
+   * A value was rejected because its timestamp is more than an hour in the future, or ten minutes for a ring with the
+   * `tcp` transport. Fix: synchronize the clock of the `writer` or of this machine.
    */
   | 'HEARSAY_VALUE_FROM_FUTURE'
   /**

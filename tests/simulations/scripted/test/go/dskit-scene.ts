@@ -1,5 +1,5 @@
 /** Whole nodes on virtual time, beside plain stores that stand in for dskit members: low incarnations, no rejoins. */
-import { KvStore } from '@hearsay/kv'
+import { KvStore, type ValueType } from '@hearsay/kv'
 import { encodeZoneMeta, Memberlist, mimir, ZoneRole, ZoneRouting } from '@hearsay/membership'
 import { createNode, type NodeOptions } from '@hearsay/node'
 import { PartitionRing, partitionRingDesc, Ring, ringDesc } from '@hearsay/ring'
@@ -14,11 +14,17 @@ export const generation = (prefix: string) => upTo(3).map((at) => `${prefix}-${a
 export const namesIn = ({ kv }: { kv: KvStore }) => kv.get(RING, ringDesc)?.names() ?? []
 
 export class Scene extends Cluster {
-  /** Starts a dskit member that is in no ring. */
-  async member(name: string, address: string, join: string[], routing?: Placement['routing']) {
+  /** Starts a dskit member that is in no ring. `rings` replaces its ring types. */
+  async member(
+    name: string,
+    address: string,
+    join: string[],
+    routing?: Placement['routing'],
+    rings?: readonly ValueType<unknown>[],
+  ) {
     const process = this.hosts.at(address).spawn()
     const { system } = process.options
-    const kv = new KvStore({ types: [ringDesc, partitionRingDesc, replicaDesc], system })
+    const kv = new KvStore({ types: [...(rings ?? [ringDesc, partitionRingDesc]), replicaDesc], system })
     const tuning = { ...mimir, rejoin: { ...mimir.rejoin, intervalMs: 0 } }
     const place = routing && { zone: routing.zone, role: ZoneRole[routing.role] }
     const zone = place && { routing: new ZoneRouting(place), meta: encodeZoneMeta(place) }
@@ -27,7 +33,15 @@ export class Scene extends Cluster {
     const memberlist = new Memberlist({ ...options, ...zone, ...process.options })
     await this.finish(memberlist.use(kv.delegate()).start())
     if (join.length > 0) await this.finish(memberlist.join(join).then(() => kv.idle()))
-    return { kv, process, memberlist, system, parts: new PartitionRing({ key: PARTITIONS, store: kv, system }) }
+    return {
+      kv,
+      process,
+      memberlist,
+      system,
+      get parts() {
+        return new PartitionRing({ key: PARTITIONS, store: kv, system })
+      },
+    }
   }
 
   async server(id: string, address: string, join: string[], name = id) {
