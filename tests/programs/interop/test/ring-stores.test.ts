@@ -71,6 +71,7 @@ describe.each(['etcd', 'consul'] as const)('rings in %s', (name) => {
     expect(Object.keys((await go.partitions('shards'))!.owners)).toEqual(['go'])
 
     await addInstance(store, 'a')
+    expect(store.ringKeys('partitionRingDesc')).toEqual(['collectors/shards'])
     const { rings, partitionRings, invalid } = await store.readRings('collectors/')
     expect([[...rings.keys()], [...partitionRings.keys()], invalid.size]).toEqual([[KEY], ['collectors/shards'], 0])
     await expect(addInstance(store, 'a', 'collectors/shards')).rejects.toMatchObject({ code: 'CODEC_MISMATCH' })
