@@ -110,6 +110,8 @@ export interface HearsayNode extends MessagingMethods, Publishing {
   rings(): readonly string[]
   /** Returns the Mimir or Tempo partition ring stored under `key`, for reading and editing. */
   partitionRing(key: string): PartitionRing
+  /** @internal Returns the keys of the partition rings in the store. */
+  partitionRingKeys(): readonly string[]
   /**
    * Adds a listener for one of the {@link NodeEvents}: `message`, `member`, `gap` or `rejoin`. Errors thrown by the
    * listener are logged.
