@@ -19,7 +19,10 @@ import { assertServer, connectionEvent, isUpgraded, stopListening } from './syst
 export interface DrainOptions {
   /** When to begin: at one of these signals of the process, or when this `AbortSignal` aborts. */
   readonly on: readonly NodeJS.Signals[] | AbortSignal
-  /** How long running requests and WebSockets then have, before their connections are cut. Default 5 s. */
+  /**
+   * How long running requests and WebSockets then have, before their connections are cut. Forwarded requests have as long
+   * from the start of the node's leave. Default 5 s.
+   */
   readonly timeoutMs?: number | undefined
 }
 
@@ -41,6 +44,9 @@ const checks: Checks<DrainOptions> = {
   timeoutMs: number(0),
 }
 
+/** The `timeoutMs` of each server that is drained, which also applies to its forwarded requests. */
+export const drainTimeouts: WeakMap<NetServer, number> = new WeakMap()
+
 interface Connection {
   /** The latest response. */
   response?: ServerResponse
@@ -58,6 +64,7 @@ export function drain(server: NetServer, options: DrainOptions): Promise<void> {
   assertOptions(options ?? {}, checks, configError('drain'))
   const { on, timeoutMs = DEFAULT_TIMEOUT_MS } = options
   const connections = new Connections(server)
+  drainTimeouts.set(server, timeoutMs)
   const signalled = new Promise<unknown>((resolve) => {
     if (on instanceof AbortSignal) whenAborted(on, () => resolve(undefined))
     // The listeners stay, so that a second signal does not end the process in the middle of its leave.

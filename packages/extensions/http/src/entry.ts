@@ -2,7 +2,6 @@
  * The entry's end of one exchange. The owner's server gets the request as the client has sent it, and so its response
  * suits the client's connection, to which it is copied byte for byte.
  */
-import type { Socket } from 'node:net'
 import { nodeClock } from '@hearsay/runtime/internal'
 import { Frame, type LinkListener } from './link.ts'
 import { clientOf, type Opening, readGreeting } from './opening.ts'
@@ -45,6 +44,8 @@ export class EntryEnd implements LinkListener {
   #hasRequestEnded = false
   #response: 'awaited' | 'started' | 'ended' = 'awaited'
   #isTunnel = false
+  /** Whether the client has closed its connection after a complete request, which the owner still has to get. */
+  #isAbandoned = false
   #isOver = false
 
   constructor(visitor: Visitor, key: string, host: EntryHost) {
@@ -88,7 +89,8 @@ export class EntryEnd implements LinkListener {
       this.#unaccepted = undefined
       this.drained()
     }
-    if (type === Frame.data) this.#write(body)
+    if (this.#isAbandoned && type !== Frame.accepted) this.#finish()!.destroy()
+    else if (type === Frame.data) this.#write(body)
     else if (type === Frame.responseEnd) this.#endResponse()
     else if (type === Frame.released) this.#host.pool.release(this.#finish()!)
     else if (type === Frame.tunnel) this.#beginTunnel()
@@ -117,7 +119,10 @@ export class EntryEnd implements LinkListener {
     if (this.#isOver) return
     this.#deadline ??= nodeClock.now() + OWNER_TIMEOUT_MS
     const leftMs = this.#deadline - nodeClock.now()
-    if (leftMs <= 0) return this.#giveUp(new Error('no member has accepted the request as the owner of its key'))
+    if (leftMs <= 0)
+      return this.#giveUp(
+        new Error('no member has accepted the request as the owner of its key, with a server that has listened'),
+      )
     this.#host.pool.open(this.#key, leftMs).then(
       (link) => (this.#isOver ? link.destroy() : this.#use(link)),
       (error) => this.#giveUp(error),
@@ -216,9 +221,14 @@ export class EntryEnd implements LinkListener {
 
   readonly #clientClosed = (): void => {
     if (this.#response === 'ended' && this.#hasRequestEnded) return
+    const { readableEnded } = this.#visitor.socket
+    if (readableEnded && this.#hasRequestEnded && this.#response === 'awaited' && !this.#isTunnel) {
+      this.#isAbandoned = true
+      return void this.#send(Frame.end)
+    }
     const link = this.#finish()
     // The owner has yet to get the client's last bytes, such as a WebSocket's close frame.
-    if (this.#isTunnel && (this.#visitor.socket as Socket).readableEnded) link?.end()
+    if (this.#isTunnel && readableEnded) link?.end()
     else link?.destroy()
   }
 

@@ -1,5 +1,5 @@
 /** The owner's end of a link. It hands each exchange to the server as a connection of its own. */
-import { backgroundClock } from '@hearsay/runtime/internal'
+import { backgroundClock, nodeClock } from '@hearsay/runtime/internal'
 import { ForwardedSocket, type SocketPeer } from './forwarded-socket.ts'
 import { Frame, type Link, type LinkListener } from './link.ts'
 import { type Opening, readOpening } from './opening.ts'
@@ -8,7 +8,7 @@ import { type Opening, readOpening } from './opening.ts'
 const LINGER_MS = 1000
 
 export interface OwnerHost {
-  owns(key: string): boolean
+  accepts(key: string): boolean
   connect(socket: ForwardedSocket): void
 }
 
@@ -33,6 +33,16 @@ export class OwnerEnd implements LinkListener, SocketPeer {
     link.listener = this
   }
 
+  /** The connection of the running exchange. */
+  get socket(): ForwardedSocket | undefined {
+    return this.#exchange?.socket
+  }
+
+  /** Ends the exchange as if this member had failed. */
+  cut(): void {
+    this.#link.fail()
+  }
+
   /** Closes the link when it is next idle. It still serves the request for which it was opened. */
   retire(): void {
     this.#isRetired = true
@@ -45,7 +55,7 @@ export class OwnerEnd implements LinkListener, SocketPeer {
     if (!exchange) return this.#link.fail()
     if (type === Frame.data) {
       if (!exchange.socket.receive(body)) this.#link.pause()
-    } else if (type === Frame.end) exchange.socket.push(null)
+    } else if (type === Frame.end) this.#endInput(exchange)
     else if (type === Frame.requestEnd) {
       exchange.hasRequestEnded = true
       this.#releaseIfOver()
@@ -93,12 +103,18 @@ export class OwnerEnd implements LinkListener, SocketPeer {
 
   #open(opening: Opening | undefined): void {
     if (!opening) return this.#link.fail()
-    if (!this.#host.owns(opening.key)) return this.#refuse()
+    if (!this.#host.accepts(opening.key)) return this.#refuse()
     const socket = new ForwardedSocket(opening, this)
     this.#hasServed = true
     this.#exchange = { socket, hasRequestEnded: false, hasResponseEnded: false, isTunnel: false }
     if (opening.hasBody) this.#link.send(Frame.accepted)
     this.#host.connect(socket)
+  }
+
+  /** A server drops a request whose connection ends, so the application first gets a turn in which to read it. */
+  #endInput({ socket, isTunnel }: Exchange): void {
+    if (isTunnel) socket.push(null)
+    else nodeClock.afterIo(() => socket.destroyed || socket.push(null))
   }
 
   #endResponse(type: number): void {

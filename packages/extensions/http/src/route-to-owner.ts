@@ -17,10 +17,13 @@ import {
   messageOf,
   mustWithoutValue,
   type NodeInternals,
+  pause,
   required,
   shown,
+  type TimeLimit,
   whenAborted,
 } from '@hearsay/runtime/internal'
+import { drainTimeouts } from './drain.ts'
 import { EntryEnd, type EntryHost } from './entry.ts'
 import { ForwardedSocket } from './forwarded-socket.ts'
 import { Frame, Link } from './link.ts'
@@ -28,7 +31,7 @@ import type { Greeting } from './opening.ts'
 import { OwnerEnd, type OwnerHost } from './owner.ts'
 import { Pool } from './pool.ts'
 import { urlOf } from './request-url.ts'
-import { assertServer, connectionEvent, invalidConfig } from './system.ts'
+import { addPendingOutput, assertServer, connectionEvent, invalidConfig, watchTwins } from './system.ts'
 import { reject, type Visitor } from './visitor.ts'
 
 /** Options of {@link routeToOwner}. */
@@ -52,6 +55,10 @@ const REQUEST_EVENTS = new Set<unknown>(['request', 'checkContinue', 'checkExpec
 const UPGRADE_EVENTS = new Set<unknown>(['upgrade', 'connect'])
 /** The headers that a server of Node.js keeps, unless it has a `maxHeadersCount`. */
 const DEFAULT_MAX_HEADERS = 1000
+/** What a pipelined request counts as while it waits for its turn. With 64 of them, its connection is no longer read. */
+const WAITING_REQUEST_BYTES = 1024
+/** Interval at which a leave checks whether the forwarded requests have finished. */
+const POLL_MS = 10
 
 const checks: Checks<RouteOptions> = {
   node: required(
@@ -75,6 +82,11 @@ export function routeToOwner(server: NetServer, options: RouteOptions): void {
   if (routed.has(server)) throw invalidConfig('routeToOwner: the server is routed already. Call it once for a server.')
   const node = asNode<Node>(options.node, PARTS, 'routeToOwner')
   const router = detached(() => new Router(server, node, options))
+  intercept(server, router)
+}
+
+function intercept(server: Server, router: Router): void {
+  if (routed.has(server)) return
   routed.add(server)
   // A listener could not keep a request from the others, which frameworks add and replace at any time.
   const emit = server.emit as (...args: unknown[]) => boolean
@@ -103,6 +115,11 @@ class Router implements EntryHost, OwnerHost {
   readonly #upgraded = new Map<Duplex, string>()
   /** The requests that the application has. It may emit one again, as a `checkContinue` listener does. */
   readonly #admitted = new WeakSet<IncomingMessage>()
+  /** This member's ends of the links that others have opened. */
+  readonly #ends = new Set<OwnerEnd>()
+  readonly #stopWatching: () => void
+  /** A framework may install its routes and hooks only just before it listens. */
+  #hasListened: boolean
 
   constructor(server: Server, node: Node, { ring, key }: RouteOptions) {
     const definition = defineStream(`hearsay.http:${ring.key}`)
@@ -112,7 +129,10 @@ class Router implements EntryHost, OwnerHost {
     this.#key = key
     this.pool = new Pool(node, ring, definition)
     node.stream(definition).handle((stream, { moved }) => this.#serve(stream, moved))
-    node.addClient?.({ leave: () => this.#stop(), close: () => this.#stop() })
+    this.#hasListened = server.listening
+    server.once('listening', () => (this.#hasListened = true))
+    this.#stopWatching = watchTwins(server, (twin) => intercept(twin, this))
+    node.addClient?.({ leave: (limit) => this.#leave(limit), close: () => this.#stop() })
     this.#follow(ring.changes({ initial: false, of: 'owner' })).catch(ignore)
   }
 
@@ -134,8 +154,8 @@ class Router implements EntryHost, OwnerHost {
     return true
   }
 
-  owns(key: string): boolean {
-    return this.#ring.owns(key)
+  accepts(key: string): boolean {
+    return this.#hasListened && this.#ring.owns(key)
   }
 
   connect(socket: ForwardedSocket): void {
@@ -160,7 +180,7 @@ class Router implements EntryHost, OwnerHost {
           Promise.resolve(key).catch(ignore)
           throw new TypeError(`key must return a string, undefined or null, not ${shown(key)}`)
         }
-        if (key === undefined || this.owns(key)) return key
+        if (key === undefined || this.#ring.owns(key)) return key
         status = this.#hasLostHeaders(request) ? 431 : undefined
       }
     } catch (error) {
@@ -180,9 +200,15 @@ class Router implements EntryHost, OwnerHost {
   #forward(visitor: Visitor, key: string): void {
     const { response } = visitor
     const entry = new EntryEnd(visitor, key, this)
+    if (!response || response.socket) return entry.start()
+    addPendingOutput(response, WAITING_REQUEST_BYTES)
     // A pipelined response gets the socket in its turn, and then first flushes a 100 Continue that it may have.
-    if (response && !response.socket) response.once('socket', () => process.nextTick(() => entry.start()))
-    else entry.start()
+    response.once('socket', () =>
+      process.nextTick(() => {
+        addPendingOutput(response, -WAITING_REQUEST_BYTES)
+        entry.start()
+      }),
+    )
   }
 
   /** The server drops the headers beyond its limit, which may be those that delimit the body. */
@@ -197,15 +223,33 @@ class Router implements EntryHost, OwnerHost {
     link.sendJson(Frame.greeting, { member: this.#node.name, instance: this.#ring.instance.id } satisfies Greeting)
     // `moved` is the only notice of a leave, for which an idle link would count as a running handler.
     const unwatch = whenAborted(moved, () => owner.retire())
+    this.#ends.add(owner)
     await new Promise((resolve) => stream.once('close', resolve))
+    this.#ends.delete(owner)
     unwatch()
   }
 
   async #follow(changes: AsyncIterable<unknown>): Promise<void> {
-    for await (const _ of changes) for (const [socket, key] of this.#upgraded) if (!this.owns(key)) socket.destroy()
+    for await (const _ of changes)
+      for (const [socket, key] of this.#upgraded) if (!this.#ring.owns(key)) socket.destroy()
+  }
+
+  /** Gives the forwarded requests as long as `drain` has given the direct ones, and then cuts them as it does. */
+  async #leave(limit: TimeLimit): Promise<void> {
+    this.#stop()
+    const timeoutMs = drainTimeouts.get(this.#server)
+    if (timeoutMs === undefined) return
+    const running = (): OwnerEnd[] => [...this.#ends].filter(({ socket }) => socket)
+    // Requests that arrive until the ring has been left have the time of the leave's other handlers.
+    const first = new Set(running().map(({ socket }) => socket))
+    await limit.part(timeoutMs).run(async (signal) => {
+      while (running().length > 0 && !signal.aborted) await pause(limit.timers, POLL_MS, signal)
+    })
+    for (const end of running()) if (first.has(end.socket)) end.cut()
   }
 
   #stop(): void {
+    this.#stopWatching()
     this.pool.close()
     for (const socket of [...this.tunnels, ...this.#upgraded.keys()]) socket.destroy()
   }

@@ -1,9 +1,12 @@
 /** The servers of Node.js, and the private names of theirs that this package relies on. */
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { Server as HttpServer, type ServerResponse } from 'node:http'
 import { Server as HttpsServer } from 'node:https'
-import { Server as NetServer, type Socket } from 'node:net'
+import { type AddressInfo, Server as NetServer, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { shown } from '@hearsay/runtime/internal'
+
+const LISTENED = 'tracing:net.server.listen:asyncEnd'
 
 /** Frameworks type their server as a union with those of HTTP/2, so the signatures accept any `net.Server`. */
 export function assertServer(caller: string, server: unknown): asserts server is HttpServer {
@@ -31,6 +34,27 @@ export function stopListening(server: NetServer, closed: () => void): void {
 /** Makes a response send nothing of its own, because its bytes are written directly to its socket. */
 export function markHeadersSent(response: ServerResponse): void {
   Object.assign(response, { _header: '\r\n', _headerSent: true })
+}
+
+/** Counts bytes among the unsent output of a response's connection, which the server stops reading while that is full. */
+export function addPendingOutput(response: ServerResponse, bytes: number): void {
+  ;(response as unknown as { _onPendingData(bytes: number): void })._onPendingData(bytes)
+}
+
+/**
+ * Calls back for each further server that begins to listen on the same port with the same application, as Fastify
+ * creates for the second address of `localhost`. Returns a function that stops watching.
+ */
+export function watchTwins(server: HttpServer, found: (twin: HttpServer) => void): () => void {
+  const portOf = (each: NetServer): number | undefined => (each.address() as AddressInfo | null)?.port
+  const listened = (message: unknown): void => {
+    const { server: other } = message as { server: NetServer }
+    const isTwin = other !== server && portOf(other) !== undefined && portOf(other) === portOf(server)
+    if (isTwin && other.listeners('request').some((each) => server.listeners('request').includes(each)))
+      found(other as HttpServer)
+  }
+  subscribe(LISTENED, listened)
+  return () => void unsubscribe(LISTENED, listened)
 }
 
 /** Whether this is the last request that `maxRequestsPerSocket` allows. */

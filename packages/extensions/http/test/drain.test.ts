@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { createServer, type Server, type ServerResponse } from 'node:http'
 import { createServer as createSecureServer } from 'node:https'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { connect } from 'node:tls'
 import { authority } from '@hearsay/transport/test/certificates.ts'
 import { expect, it } from 'vitest'
@@ -97,6 +98,31 @@ it.concurrent('closes a connection after a forwarded response, and still serves 
   client.send(get('/rooms/a'))
   expect(await client.all()).toMatch(/keep-alive.*\[owner].*Connection: close.*\[owner]$/s)
   await drained
+})
+
+it.concurrent('lets a forwarded request finish during the leave, beyond flushTimeoutMs', async () => {
+  await using members = new Members(() => createServer())
+  const owner = await members.add('owner', { flushTimeoutMs: 50 })
+  const entry = await members.add('entry', { joins: false })
+  const stop = draining(owner.server)
+  const client = new RawClient(entry.port, get('/rooms/a'))
+  const response = await nextResponse(owner.server)
+  const left = stop().then(() => owner.node.leave())
+  await Promise.race([left, sleep(1000)])
+  response.end('late')
+  await client.sees('late')
+  await left
+})
+
+it.concurrent('cuts a forwarded event stream at the deadline', async () => {
+  await using members = new Members(() => createServer((_, response) => response.write('event')))
+  const owner = await members.add('owner', { flushTimeoutMs: NEVER_MS })
+  const entry = await members.add('entry', { joins: false })
+  const stop = draining(owner.server, 100)
+  const client = new RawClient(entry.port, get('/rooms/a'))
+  await client.sees('event')
+  await stop().then(() => owner.node.leave())
+  expect(await client.closed).toBe('ECONNRESET')
 })
 
 it.each([undefined, {}, { on: 'SIGTERM' }, { on: [] }, { on: ['SIGKILL'] }])('throws for the options %j', (options) => {

@@ -1,4 +1,5 @@
 // Goal: each supported framework serves a forwarded request like a direct one.
+import dns from 'node:dns'
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
 import { createServer as createSecureServer, get as secureGet } from 'node:https'
@@ -12,9 +13,11 @@ import fastify from 'fastify'
 import { Hono } from 'hono'
 import { Server as SocketIoServer } from 'socket.io'
 import { io } from 'socket.io-client'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { WebSocket, WebSocketServer } from 'ws'
 import { Members, RawClient, roomOf } from './members.ts'
+
+type Done = (...results: unknown[]) => void
 
 const frameworks: Record<string, (name: string) => Server | Promise<Server>> = {
   Express(name) {
@@ -137,4 +140,26 @@ it.each(['polling', 'websocket', 'polling and websocket'])('Socket.IO reaches th
   onTestFinished(() => void client.close())
   if (transports.length > 1) await new Promise((resolve) => client.io.engine.once('upgrade', resolve))
   expect(await client.emitWithAck('who')).toEqual(['owner', '127.0.0.1'])
+})
+
+it('routes the server that Fastify adds for the second address of localhost', async ({ skip }) => {
+  const addresses = ['127.0.0.1', '127.0.0.2'].map((address) => ({ address, family: 4 }))
+  const apps = new Map<string, ReturnType<typeof fastify>>()
+  await using members = new Members((name) => {
+    apps.set(name, fastify())
+    return apps.get(name)!.get('/rooms/:room', () => name).server
+  })
+  await members.add('owner', { listens: false })
+  await members.add('entry', { joins: false, listens: false })
+  const resolve = (host: string, _: object, done: Done) =>
+    process.nextTick(done, null, host === 'localhost' ? addresses : [{ address: host, family: 4 }])
+  const lookup = vi.spyOn(dns, 'lookup').mockImplementation(resolve as never)
+  onTestFinished(() => lookup.mockRestore())
+  for (const app of apps.values()) await app.listen({ port: 0 })
+  const listening = apps.get('entry')!.addresses()
+  skip(listening.length < 2, 'needs a second loopback address, which macOS lacks')
+  for (const { address, port } of listening) {
+    const response = await fetch(`http://${address}:${port}/rooms/a`)
+    expect(await response.text()).toBe('owner')
+  }
 })

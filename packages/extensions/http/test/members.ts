@@ -37,16 +37,19 @@ export class Members implements AsyncDisposable {
     this.#serverOf = serverOf
   }
 
-  async add(name: string, { joins = true, key = roomKey } = {}): Promise<Member> {
+  async add(
+    name: string,
+    { joins = true, listens = true, key = roomKey, flushTimeoutMs = 10_000 } = {},
+  ): Promise<Member> {
     const warn = (...line: unknown[]): void => void this.warnings.push(line)
     const logger = { debug() {}, info() {}, warn, error: warn }
     const join = this.all.slice(0, 1).map(({ node }) => node.address)
-    const node = await createNode({ name, transport: this.#transport, join, logger })
+    const node = await createNode({ name, transport: this.#transport, join, logger, flushTimeoutMs })
     const ring = node.ring('rooms')
     const server = await this.#serverOf(name)
     routeToOwner(server, { node, ring, key })
     if (joins) await ring.join()
-    this.all.push({ name, node, ring, server, port: await listen(server) })
+    this.all.push({ name, node, ring, server, port: listens ? await listen(server) : 0 })
     return this.all.at(-1)!
   }
 

@@ -3,12 +3,12 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { createServer as createHttp2Server } from 'node:http2'
 import { text } from 'node:stream/consumers'
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import { defineStream } from '@hearsay/node'
 import { describe, expect, it, vi } from 'vitest'
 import { routeToOwner } from '../src/index.ts'
 import { urlOf } from '../src/request-url.ts'
-import { CLOSE, get, type Member, Members, RawClient, roomOf, soon } from './members.ts'
+import { CLOSE, get, listen, type Member, Members, RawClient, roomOf, soon } from './members.ts'
 
 /** Responds with the member's name and the body. It leaves a path that ends in /held to the test. */
 const echo = (name: string): Server =>
@@ -237,4 +237,49 @@ it('throws for a mistaken call, and leaves the server as it was', async () => {
       expect.objectContaining({ code, message: expect.stringMatching(message) }),
     )
   expect(Object.hasOwn(unrouted, 'emit')).toBe(false)
+})
+
+describe('a server', () => {
+  it('gets no forwarded request before it has listened, when a framework may still lack its hooks', async () => {
+    await using members = new Members(echo)
+    const owner = await members.add('owner', { listens: false })
+    const entry = await members.add('entry', { joins: false })
+    const wasListening = once(owner.server, 'request').then(() => owner.server.listening)
+    const response = call(entry, '/rooms/a')
+    await Promise.race([wasListening, sleep(300)])
+    await listen(owner.server)
+    expect([await wasListening, await response]).toEqual([true, '[owner]'])
+  })
+
+  it('stops reading a client that pipelines requests behind one without a response', async () => {
+    await using members = new Members(echo)
+    const { owner, entry } = await members.pair()
+    const accepted = once(entry.server, 'connection')
+    const { client, response } = await hold(owner, entry)
+    const [socket] = await accepted
+    client.send(`${get('/rooms/a', `X-Padding: ${'x'.repeat(2000)}\r\n`).repeat(200)}${get('/rooms/a', CLOSE)}`)
+    await soon(() => expect(socket.isPaused()).toBe(true))
+    expect(socket.bytesRead).toBeLessThan(300_000)
+    response.end()
+    expect((await client.all()).match(/\[owner]/g)).toHaveLength(201)
+  })
+
+  it('gets a complete request whose client has closed its side, and then sees the close', async () => {
+    const seen: string[] = []
+    await using members = new Members(() =>
+      createServer(async (request, response) => {
+        const closed = once(response, 'close')
+        const body = await text(request)
+        await closed
+        seen.push(body)
+      }),
+    )
+    const { owner, entry } = await members.pair()
+    for (const body of ['a', 'b', 'c']) {
+      const client = new RawClient(entry.port)
+      client.socket.end(`POST /rooms/a HTTP/1.1\r\nHost: test\r\nContent-Length: 1\r\n\r\n${body}`)
+      await client.closed
+    }
+    await soon(() => expect([seen.toSorted(), streamsOf(owner)]).toEqual([['a', 'b', 'c'], 0]))
+  })
 })
