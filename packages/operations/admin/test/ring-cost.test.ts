@@ -57,6 +57,9 @@ it('many rings are listed over several turns', async () => {
     return ring(key)
   }
   const response = await call('/api/v1/rings')
-  expect(await response.json()).toEqual({ rings: keys.map((key) => expect.objectContaining({ key, instances: 1 })) })
+  expect(await response.json()).toEqual({
+    partitionRings: [],
+    rings: keys.map((key) => expect.objectContaining({ key, instances: 1 })),
+  })
   expect(reads.mostInOneTurn).toBeLessThan(3 * MAX_STEPS_PER_TURN)
 })
