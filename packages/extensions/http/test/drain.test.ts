@@ -7,7 +7,7 @@ import { connect } from 'node:tls'
 import { authority } from '@hearsay/transport/test/certificates.ts'
 import { expect, it } from 'vitest'
 import { drain } from '../src/index.ts'
-import { get, listen, Members, RawClient } from './members.ts'
+import { get, listen, Members, RawClient, soon } from './members.ts'
 
 const NEVER_MS = 600_000
 
@@ -110,8 +110,8 @@ it.concurrent('lets a forwarded request finish during the leave, beyond flushTim
   const left = stop().then(() => owner.node.leave())
   await Promise.race([left, sleep(1000)])
   response.end('late')
-  await client.sees('late')
   await left
+  await soon(() => expect(client.received).toMatch(/^HTTP\/1.1 200 .*late$/s))
 })
 
 it.concurrent('cuts a forwarded event stream at the deadline', async () => {

@@ -9,7 +9,7 @@ const echo = defineRequest<string[], string[]>('echo')
 const keys = upTo(60).map((index) => `key-${index * 7919}`)
 const hedged = { op: 'read', hedgeAfterMs: 100 } as const
 
-async function storesOf(names: readonly string[], hooks?: null) {
+async function storesOf(names: readonly string[], hooks: object | null = {}) {
   const cluster = await ReplicatedStore.create()
   const stores = await cluster.add(names, () => ({ hooks }))
   const received = new Map<string, string[]>()
