@@ -11,6 +11,8 @@ export type SimulatorErrorCode =
    * A condition was not met within the time limit. Fix: raise the limit, or find out why the condition does not hold.
    */
   | 'TIMED_OUT'
+  /** A test in `world.supervise` waits while time stands still. Fix: pass the awaited promise to `world.finish`. */
+  | 'NOT_ADVANCING'
   /** An option is invalid; the message names it. Fix: correct the option. */
   | 'BAD_OPTION'
   /**

@@ -35,6 +35,8 @@ export class World {
   /** `afterIo` callbacks, which run after all other events at the current instant. */
   readonly #soon = new Fifo<() => void>()
   #running = false
+  /** Number of pending calls of `advance` and `until`. */
+  #advancingCalls = 0
 
   constructor(options: { readonly seed?: number | undefined } = {}) {
     assertValidOptions(options, worldChecks)
@@ -121,9 +123,12 @@ export class World {
   async advance(durationMs: number): Promise<void> {
     const end = this.now + assertValidTime(durationMs)
     assertValidTime(end)
-    for (;;) {
-      await afterPromises()
-      if (!this.#guarded(() => this.#step(end))) break
+    this.#advancingCalls++
+    try {
+      do await afterPromises()
+      while (this.#guarded(() => this.#step(end)))
+    } finally {
+      this.#advancingCalls--
     }
     this.now = Math.max(this.now, end)
   }
@@ -134,14 +139,18 @@ export class World {
    */
   async until(holds: () => boolean, limitMs = 60_000): Promise<void> {
     const end = this.now + assertValidLimit(limitMs)
-    for (;;) {
-      await afterPromises()
-      if (holds()) return
-      if (this.#guarded(() => this.#step(end))) continue
-      this.#pass(end)
-      const why = end === Number.POSITIVE_INFINITY ? 'and no events remain' : `within ${limitMs} virtual ms`
-      throw new SimulatorError('TIMED_OUT', `the condition was not met ${why}`)
+    this.#advancingCalls++
+    try {
+      do {
+        await afterPromises()
+        if (holds()) return
+      } while (this.#guarded(() => this.#step(end)))
+    } finally {
+      this.#advancingCalls--
     }
+    this.#pass(end)
+    const why = end === Number.POSITIVE_INFINITY ? 'and no events remain' : `within ${limitMs} virtual ms`
+    throw new SimulatorError('TIMED_OUT', `the condition was not met ${why}`)
   }
 
   /** Advances time until `promise` settles, and returns its result. Rejects with `TIMED_OUT` like `until`. */
@@ -153,6 +162,28 @@ export class World {
     promise.then(settle, settle)
     await this.until(() => isSettled, limitMs)
     return promise
+  }
+
+  /**
+   * Runs `test`, and returns its result. Rejects with `NOT_ADVANCING` as soon as the test waits while no call of
+   * `finish`, `until` or `advance` is pending. It must therefore await no real timer or I/O.
+   */
+  async supervise<T>(test: () => Promise<T>): Promise<T> {
+    let isSettled = false
+    const settle = (): void => {
+      isSettled = true
+    }
+    const result = Promise.try(test)
+    result.then(settle, settle)
+    // A test goes from one of those calls to the next within promise callbacks, so no clock takes part in this check.
+    do await afterPromises()
+    while (!isSettled && this.#advancingCalls > 0)
+    if (isSettled) return result
+    throw new SimulatorError(
+      'NOT_ADVANCING',
+      `the test is waiting at ${this.now} virtual ms, but nothing advances the time: ` +
+        'write `await world.finish(call)` instead of `await call`, and await real timers and I/O outside `supervise`',
+    )
   }
 
   /** Returns a virtual clock, timers, event loop, random source and DNS resolver for production code. */
