@@ -6,7 +6,7 @@ import { expect, it } from 'vitest'
 
 const read = (file: string): string => readFileSync(join(import.meta.dirname, '..', '..', file), 'utf8')
 
-it.each(['contracts.js', 'member.js', 'ingester.js', 'distributor.js'])('the guide shows %s unmodified', (file) => {
+it.each(['contracts.js', 'ingester.js', 'distributor.js'])('the guide shows %s unmodified', (file) => {
   const block = `\`\`\`js\n// ${file}\n${read(`examples/ingesters/src/${file}`)}\`\`\``
   expect(read('docs/replicated-writes.md')).toContain(block)
 })

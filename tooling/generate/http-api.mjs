@@ -25,7 +25,7 @@ const text = formatted(`# HTTP API
 The routes of a member, as \`hearsayd\` and \`@hearsay/admin\` serve them. Each member serves the full OpenAPI 3.1 description at
 \`/api/v1/openapi.json\`. This page is generated from it by \`npm run generate\`.
 
-Keys in paths are percent-encoded, slashes as \`%2F\`. Every route but \`/live\`, \`/ready\` and \`/metrics\` needs [the token](../deployment.md#the-http-api). Every error response is \`application/problem+json\`, and
+Keys in paths are percent-encoded, slashes as \`%2F\`. Every route but \`/live\`, \`/ready\` and \`/metrics\` needs [the token](../security.md#the-http-api). Every error response is \`application/problem+json\`, and
 its \`type\` is \`urn:hearsay:problem:\` followed by a name from the last column, or one of: ${common.map((name) => `\`${name}\``).join(', ')}.
 
 ${routes().join('\n')}

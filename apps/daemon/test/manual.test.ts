@@ -58,36 +58,39 @@ const argumentsOf = (line: string): string[] =>
     .slice(1)
     .map((word) => word.replace(/^'(.*)'$/, '$1'))
 
-describe.each(['docs/configuration.md', 'docs/go-programs.md', 'docs/deployment.md', 'apps/daemon/README.md'])(
-  'the commands in %s',
-  (name) => {
-    const lines = blocksOf(name, 'sh').flatMap((block) => block.replaceAll(/\\\n\s*/g, '').split('\n'))
-    const daemons = lines.filter((line) => /^hearsayd |^hearsay run /.test(line))
-    const commands = lines.filter((line) => /^hearsay (?!run )/.test(line))
+describe.each([
+  'docs/configuration.md',
+  'docs/go-programs.md',
+  'docs/deployment.md',
+  'docs/security.md',
+  'apps/daemon/README.md',
+])('the commands in %s', (name) => {
+  const lines = blocksOf(name, 'sh').flatMap((block) => block.replaceAll(/\\\n\s*/g, '').split('\n'))
+  const daemons = lines.filter((line) => /^hearsayd |^hearsay run /.test(line))
+  const commands = lines.filter((line) => /^hearsay (?!run )/.test(line))
 
-    it.each(daemons)('have valid flags: %s', async (line) => {
+  it.each(daemons)('have valid flags: %s', async (line) => {
+    const io = new FakeIo()
+    const flags = argumentsOf(line).filter((flag) => flag !== 'run')
+    expect([
+      await main([...flags, '-config.check'], io),
+      io.err.replace(/^these settings have no effect.*\n/, ''),
+    ]).toEqual([0, ''])
+  })
+
+  if (commands.length > 0)
+    it.each(commands)('succeed: %s', async (line) => {
       const io = new FakeIo()
-      const flags = argumentsOf(line).filter((flag) => flag !== 'run')
-      expect([
-        await main([...flags, '-config.check'], io),
-        io.err.replace(/^these settings have no effect.*\n/, ''),
-      ]).toEqual([0, ''])
+      const argv = argumentsOf(line).map((text) => (text === '10.0.0.7:7946' ? ready.memberlist : text))
+      // Addresses in the manual belong to external networks and must not be contacted.
+      expect(argv.join(' ').match(/\b(?!127\.)\d+\.\d+\.\d+\.\d+:\d+/g)).toBeNull()
+      expect([await command([...argv, '--http', ready.http], io), io.err]).toEqual([0, ''])
+      expect(io.out).not.toBe('')
     })
-
-    if (commands.length > 0)
-      it.each(commands)('succeed: %s', async (line) => {
-        const io = new FakeIo()
-        const argv = argumentsOf(line).map((text) => (text === '10.0.0.7:7946' ? ready.memberlist : text))
-        // Addresses in the manual belong to external networks and must not be contacted.
-        expect(argv.join(' ').match(/\b(?!127\.)\d+\.\d+\.\d+\.\d+:\d+/g)).toBeNull()
-        expect([await command([...argv, '--http', ready.http], io), io.err]).toEqual([0, ''])
-        expect(io.out).not.toBe('')
-      })
-  },
-)
+})
 
 it('the documented TLS configuration is valid except for the missing certificates', async () => {
-  const [tls = ''] = blocksOf('docs/deployment.md', 'yaml')
+  const [tls = ''] = blocksOf('docs/security.md', 'yaml')
   const io = new FakeIo()
   expect(await main([`-config.file=${file('tls.yaml', tls)}`, '-config.check'], io)).toBe(2)
   expect(io.logLines.map((line) => line.replace(/.*: there is no file /, ''))).toEqual([

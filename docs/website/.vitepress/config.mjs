@@ -18,16 +18,16 @@ const isLayoutOnly = process.argv.includes('--mpa')
 const page = (text, link) => ({ text, link: `/${link}` })
 /** The ten pages for a new user, in reading order. */
 const start = [
-  page('Getting started', 'getting-started'),
   page('Install', 'install'),
-  page('Which call do I use?', 'which-call'),
+  page('Getting started', 'getting-started'),
   page('Members', 'members'),
   page('Shared state', 'shared-state'),
   page('Rings', 'rings'),
-  page('How changes spread', 'how-changes-spread'),
-  page('Composing a member', 'composing'),
+  page('Which call do I use?', 'which-call'),
+  page('Testing an application', 'testing'),
   page('Guarantees', 'guarantees'),
   page('Deployment', 'deployment'),
+  page('Security', 'security'),
 ]
 const daemon = [page('Configuring the daemon', 'configuration'), page('Mimir, Loki, Tempo, Serf', 'go-programs')]
 const builtOnCore = [
@@ -44,7 +44,12 @@ const builtOnCore = [
   page('Write your own save', 'custom-storage'),
   page('Rings in etcd or Consul', 'ring-stores'),
 ]
-const application = [page('Frameworks and test runners', 'frameworks'), page('Recipes', 'recipes')]
+const application = [
+  page('Frameworks and test runners', 'frameworks'),
+  page('Recipes', 'recipes'),
+  page('Composing a member', 'composing'),
+  page('How changes spread', 'how-changes-spread'),
+]
 const operation = [
   page('Observability', 'observability'),
   page('Troubleshooting', 'troubleshooting'),

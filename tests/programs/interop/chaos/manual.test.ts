@@ -224,5 +224,5 @@ it('the daemon joins memberlist on a trusted network', async () => {
   const peer = spawn(program, args)
   onTestFinished(() => void peer.kill('SIGKILL'))
   await once(peer.stdout, 'data')
-  expect(await joinAsDocumented(network, 'deployment.md', /allowed-cidr/)).toMatch(JOINED)
+  expect(await joinAsDocumented(network, 'security.md', /allowed-cidr/)).toMatch(JOINED)
 })

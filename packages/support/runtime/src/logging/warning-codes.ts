@@ -395,7 +395,7 @@ export type WarningCode =
   | 'HEARSAY_PARTITION_UPDATE_FAILED'
   /**
    * A peer does not encrypt, but this member requires encryption. Fix: configure the same keys on both. To enable
-   * encryption in a running cluster, follow the steps in docs/deployment.md.
+   * encryption in a running cluster, follow the steps in docs/security.md.
    */
   | 'HEARSAY_PEER_NOT_ENCRYPTED'
   /** The `addresses` function of a `ClientPool` threw. All clients are kept. Fix: correct the function; see `error`. */
