@@ -12,3 +12,4 @@ export {
 } from './multi.ts'
 export { type OpenedRingStore, type OpenOptions, openRingStore, readRings } from './open.ts'
 export { RemoteRingStore, type RemoteStoreOptions, type StoredRings } from './remote-store.ts'
+export type { RingCodecId } from './ring-keys.ts'
