@@ -68,10 +68,16 @@ it('an instance that has keys but no entry can be forgotten', async () => {
   await ring.crash('d')
   await reader.kv.cas('store', ringDesc, (desc) => desc?.with([['d', undefined]]))
   await soonShown().toContain('Stopped or without their data: d.')
-  await page
-    .getByRole('row', { name: /^d NO ENTRY/ })
-    .getByRole('button', { name: 'Forget' })
-    .click()
+  // A double click submits the form again while the move runs.
+  const [repeated] = await Promise.all([
+    page.request.post(page.url(), { form: { force: false, forget: 'd' } }),
+    page
+      .getByRole('row', { name: /^d NO ENTRY/ })
+      .getByRole('button', { name: 'Forget' })
+      .click(),
+  ])
+  expect(repeated.status()).toBe(200)
+  expect(await page.getByRole('heading').textContent()).toBe('Ring store')
   await soonShown().toEqual(['No move is in progress.'])
   expect(await page.getByRole('button', { name: 'Forget' }).count()).toBe(3)
 })

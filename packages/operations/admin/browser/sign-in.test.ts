@@ -145,6 +145,14 @@ describe.each(['light', 'phone'] as const)('in the view %s', (view) => {
   )
 })
 
+it('a link with a token opens the page of a Hono mount, although its path lacks the final slash', async () => {
+  const { url } = await mountInHono('s3cret')
+  const page = await open(views.light)
+  await page.goto(`${url}/gossip?token=s3cret`, { waitUntil: 'commit' })
+  await expect.poll(() => page.url(), { timeout: 20_000 }).toBe(`${url}/gossip/`)
+  await isLive(page)
+})
+
 it('a link with a base64 token signs in, and a new token brings back the form', async () => {
   const token = '+Ab/cD++eF/0123456789abcdefghijklmnopqrstu8='
   const { admin, url } = await serve(token)

@@ -5,10 +5,9 @@
 import type { MemberJson } from '../src/api/members.ts'
 import type { PartitionPictureJson } from '../src/overview/partition-picture.ts'
 import type { RingPictureJson } from '../src/overview/ring-picture.ts'
+import { coloursFor, HUES } from './colours.ts'
 import { shape } from './dom.ts'
 
-/** Number of zone colours. Further zones reuse them. */
-const HUES = 6
 /** Number of segments into which the server divides the key space. */
 const PIECES = 720
 const keyBand: Band = { inner: 92, outer: 98 }
@@ -31,10 +30,7 @@ export interface Segment {
   readonly ownership: number
   /** The share of keys that the instance's tokens cover. */
   readonly covered: number
-  /**
-   * CSS classes for the colour. The hue identifies the zone, or the instance if there are no zones. Neighbours differ
-   * in tone.
-   */
+  /** CSS classes for the colour. With several zones, the hue identifies the zone, and neighbours differ in tone. */
   readonly colour: string
   /** The displayed state: `dead`, `unhealthy`, or otherwise the instance's ring state and read-only flag. */
   readonly condition: string
@@ -45,10 +41,11 @@ export interface Segment {
 export function segments({ instances }: RingPictureJson, members: ReadonlyMap<string, MemberJson>): readonly Segment[] {
   const zones = [...new Set(instances.map(({ zone }) => zone))]
   const places = new Map<string, number>()
-  return instances.map(({ id, zone, state, healthy, readOnly, ownership, effectiveOwnership }, index) => {
+  const colourOf = coloursFor(instances.map(({ id }) => id))
+  return instances.map(({ id, zone, state, healthy, readOnly, ownership, effectiveOwnership }) => {
     const place = places.get(zone) ?? 0
     places.set(zone, place + 1)
-    const colour = zones.length > 1 ? `hue${zones.indexOf(zone) % HUES} tone${place % 3}` : `hue${index % HUES} tone0`
+    const colour = zones.length > 1 ? `hue${zones.indexOf(zone) % HUES} tone${place % 3}` : colourOf(id)
     const isDead = !healthy && members.get(id)?.state === 'dead'
     return {
       id,

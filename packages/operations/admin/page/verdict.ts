@@ -142,7 +142,7 @@ export function verdict(
 }
 
 /**
- * Returns the members that were declared dead and reaped. Restarts often change names, so each new member stands for
+ * Returns the members that were declared dead and reaped. Restarts often change names, so each replacement stands for
  * one of them, the earliest first.
  */
 function missed(members: readonly MemberJson[], events: readonly TimelineJson[], nowMs: number): readonly string[] {
@@ -154,10 +154,30 @@ function missed(members: readonly MemberJson[], events: readonly TimelineJson[],
     else if (type === 'leave') dead.delete(member.name)
   const firstSign = recent.find(({ type, member }) => (type === 'suspect' || type === 'fail') && dead.has(member.name))
   const sinceMs = firstSign ? Date.parse(firstSign.at) - UNNOTICED_MS : nowMs
-  const newcomers = recent.filter(
-    ({ type, at, member }) => type === 'join' && Date.parse(at) >= sinceMs && !dead.has(member.name),
-  )
-  return [...dead].filter((name) => !known.has(name)).slice(newcomers.length)
+  const replacements = additions(events, sinceMs).filter((name) => !dead.has(name))
+  return [...dead].filter((name) => !known.has(name)).slice(replacements.length)
+}
+
+/**
+ * Returns the members that have been added since a time. That excludes one that has returned under its own name, one
+ * that has taken the place of a member that left, and one that has left again.
+ */
+function additions(events: readonly TimelineJson[], sinceMs: number): readonly string[] {
+  const seen = new Set<string>()
+  const added = new Set<string>()
+  const left = new Set<string>()
+  for (const { type, at, member } of events) {
+    const { name } = member
+    const isNew = !seen.has(name)
+    seen.add(name)
+    if (Date.parse(at) < sinceMs) continue
+    if (type === 'leave') left.add(name)
+    if (type !== 'join') continue
+    const predecessor = isNew ? [...left].find((each) => !added.has(each)) : name
+    if (predecessor === undefined) added.add(name)
+    else left.delete(predecessor)
+  }
+  return [...added].filter((name) => !left.has(name))
 }
 
 /** Returns the latest recent conflict of each member that still holds its name. */

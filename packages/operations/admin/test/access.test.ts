@@ -73,7 +73,7 @@ describe('a sign-in link', () => {
     const address = link()
     const response = await call(address)
     const cookie = cookieOf(response)
-    expect([response.status, response.headers.get('location')]).toEqual([303, './'])
+    expect([response.status, response.headers.get('location')]).toEqual([303, '?'])
     expect(address + cookie).not.toContain(apiToken)
     expect((await call('/api/v1/members', { headers: { cookie } })).status).toBe(200)
     expect((await call(address)).status).toBe(401)

@@ -107,6 +107,15 @@ describe('the cluster status', () => {
     ['n9 is missing', 'warn', happened([1, 'join', 'n1'], [2, 'fail', 'n9'])],
     ['All 2 members are healthy', 'good', happened([2, 'leave', 'n9'], [3, 'reap', 'n9'])],
     ['All 2 members are healthy', 'good', happened([2, 'fail', 'n9'], [2, 'leave', 'n9'], [3, 'reap', 'n9'])],
+    ['n9 is missing', 'warn', happened([2, 'fail', 'n9'], [3, 'leave', 'n1'], [3, 'join', 'n1'])],
+    ['n9 is missing', 'warn', happened([2, 'fail', 'n9'], [3, 'fail', 'n1'], [3, 'leave', 'n1'], [3, 'join', 'n1'])],
+    ['n9 is missing', 'warn', happened([2, 'fail', 'n9'], [3, 'leave', 'n8'], [3, 'join', 'n1'])],
+    ['n9 is missing', 'warn', happened([2, 'fail', 'n9'], [3, 'join', 'job'], [3, 'leave', 'job'])],
+    [
+      'All 2 members are healthy',
+      'good',
+      happened([2, 'fail', 'n9'], [3, 'join', 'n1'], [3, 'leave', 'n1'], [3, 'join', 'n1']),
+    ],
     ['All 2 members are healthy', 'good', happened([-58, 'fail', 'n9'])],
   ] as const)('after members have failed or left has the headline: %s', (headline, tone, events) => {
     expect(verdict(node, members('alive', 'alive'), events, 4 * 60_000)).toMatchObject({ headline, tone })

@@ -72,7 +72,7 @@ describe('the page of a ring', () => {
     expect([posted.status, posted.headers.get('location')]).toEqual([302, '#'])
     expect(await ids()).toEqual(['reading', 'silent'])
     const again = await call('/rings/collectors%2Fring', { method: 'POST', body: 'forget=alive' })
-    expect([again.status, await problemType(again)]).toEqual([404, 'instance-unknown'])
+    expect([again.status, await ids()]).toEqual([302, ['reading', 'silent']])
   })
 })
 
@@ -171,7 +171,7 @@ it('a refused request of a browser gets a page with the reason as text, except i
   const accept = 'text/html,*/*;q=0.8'
   for (const [path, body, status, reason] of [
     ['/rings/ring', 'forget=i-1&force=false', 409, 'i-1 has a recent heartbeat'],
-    ['/rings/ring', 'forget=<b>', 404, '&#60;b&#62;'],
+    ['/rings/%3Cb%3E', 'forget=i-1', 404, '&#60;b&#62;'],
     ['/rings/none', 'forget=i-1', 404, 'there is no ring'],
     ['/memberlist', '', 400, 'deleteMessages'],
   ] as const) {

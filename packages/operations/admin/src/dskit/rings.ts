@@ -107,7 +107,12 @@ async function forget(node: AdminNode, key: string, form: URLSearchParams, log: 
   form.delete('force')
   assertKnownInForm(form, ['forget', 'force', 'acceptLoss'])
   const acceptLoss = form.has('acceptLoss') && booleanOf('acceptLoss', form.get('acceptLoss'))
-  await forgetInstance(node, key, { instance: id, force, acceptLoss }, log, 'select "even if running"')
+  await forgetInstance(node, key, { instance: id, force, acceptLoss }, log, 'select "even if running"').catch(
+    (error: unknown) => {
+      // A double click or a second tab repeats the form. The instance is gone, as requested.
+      if (!(error instanceof ProblemError && error.kind === 'instance-unknown')) throw error
+    },
+  )
 }
 
 function booleanOf(name: string, text: string | null): boolean {

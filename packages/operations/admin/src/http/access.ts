@@ -76,7 +76,8 @@ const spellingsOf = (token: string): readonly string[] => [token.trim(), token.r
 /** Turns any text into a relative URL that leaves neither the origin nor the path at which the handler is mounted. */
 function belowMount(path: string): string {
   const { pathname, search } = new URL(`./${path}`, 'http://localhost/')
-  return `.${pathname}${search}`
+  // At a mount point without its final slash, `./` would be the application's page. A bare query keeps the path.
+  return pathname === '/' ? search || '?' : `.${pathname}${search}`
 }
 
 /** A stranger who aborts the request must not cause an internal error, which would be logged. */

@@ -43,9 +43,10 @@ export const rootOf = (url: string): string => '../'.repeat(new URL(url).pathnam
 
 /**
  * The script of the pages at the mount point. A framework may show the handler the path `/` for `/gossip`, where relative
- * links lead to the application. Only the browser knows the real path.
+ * links lead to the application. Only the browser knows the real path. It also removes the empty query of a sign-in.
  */
-export const addFinalSlash = "location.pathname.endsWith('/')||location.replace(location.pathname+'/'+location.hash)"
+export const addFinalSlash =
+  "{const{pathname:p,search:s,hash:h}=location;p.endsWith('/')?history.replaceState(null,'',p+s+h):location.replace(p+'/'+h)}"
 
 /** Returns the source expression with which a content security policy allows an inline script or style. */
 export const hashOf = (text: string): string => `'sha256-${createHash('sha256').update(text).digest('base64')}'`
