@@ -8,17 +8,11 @@ import { byId, element, keeper, mark, say, shape } from './dom.ts'
 /** Distance of the keys' dots from the centre, in the units of the diagram's `viewBox`. */
 const DOT_RADIUS = 105
 
-/** Returns the CSS classes of a member's colour. Each name has its own initial, so a member keeps its colour. */
-export function colourOf(name: string): string {
-  const index = name.charCodeAt(0) - 'a'.charCodeAt(0)
-  return `hue${index % 6} tone${Math.floor(index / 6) % 3}`
-}
-
 const showShares = keeper<Segment, HTMLElement>(byId('shares'), {
   key: ({ id }) => id,
-  make: ({ id, colour }) =>
-    element('li', { 'data-member': id }, element('i', { class: colour }), `${id} `, element('span')),
-  update(row, { ownership, condition, tone }) {
+  make: ({ id }) => element('li', { 'data-member': id }, element('i'), `${id} `, element('span')),
+  update(row, { ownership, colour, condition, tone }) {
+    mark(row.firstElementChild!, 'class', colour)
     say(row.lastElementChild!, { alive: percent(ownership), suspect: condition, dead: 'down' }[tone])
     mark(row.lastElementChild!, 'class', tone === 'alive' ? 'quiet' : `state ${tone}`)
   },
@@ -42,7 +36,7 @@ export function showRing({ store: { ring, keys } }: DemoJson): void {
   drawn = JSON.stringify(ring ?? null)
   // With `handover`, a member keeps its ranges until a move has given them to others, even if it is dead.
   const all = (ring ? segments(ring.picture, new Map()) : []).map(
-    (segment): Segment => ({ ...segment, ownership: segment.covered, colour: colourOf(segment.id) }),
+    (segment): Segment => ({ ...segment, ownership: segment.covered }),
   )
   byId('ring-drawing').replaceChildren(...ringDrawing(all, ring?.picture.arcs ?? []))
   showShares(all)

@@ -46,8 +46,8 @@ type ClusterMember = { -readonly [Field in keyof ShownMember]: ShownMember[Field
   replica: ReplicaState
   /** Resolves when the member has joined the ring, or has failed to. */
   whenRegistered: Promise<unknown> | undefined
-  /** The member's own ring entry. */
-  entry: EntryVersion | undefined
+  /** The member's copy of the chart's ring, by instance. */
+  entries: Readonly<Record<string, EntryVersion>>
   /** Whether it started during the current partition, so that the other side does not know its address. */
   isUnknownAcross: boolean
 }
@@ -85,7 +85,10 @@ export class Cluster {
     this.#launcher = launcher
     this.#log = log
     this.#onChange = onChange
-    this.store = new StoreOperator(log, onChange)
+    this.store = new StoreOperator(log, () => {
+      this.#forgetKilled()
+      onChange()
+    })
   }
 
   /** All members in the order in which they were added, including those that have ended. */
@@ -137,6 +140,10 @@ export class Cluster {
   stop(name: string): void {
     const member = this.#findRunning(name)
     if (!member.replica.isJoined) throw new Refusal(`${name} is still joining the store: wait for it, or kill it`)
+    if (
+      !this.#listening().some((other) => other !== member && other.replica.isJoined && other.condition !== 'stopping')
+    )
+      throw new Refusal(`${name} is the last member, so all keys would be lost: add a member first, or kill ${name}`)
     this.store.willChange(name, 'stopped')
     member.condition = 'stopping'
     this.#log.add(`${name} stops gracefully: it hands its keys over first`)
@@ -219,7 +226,8 @@ export class Cluster {
   /** Makes the named member invert the read-only flag of its ring instance, and measures how that spreads. */
   async changeRing(name: string): Promise<void> {
     await this.#findRunning(name).whenRegistered
-    const { entry, process } = this.#findRunning(name)
+    const { entries, process } = this.#findRunning(name)
+    const entry = entries[name]
     if (!entry) throw new Refusal(`${name} has not joined the ring: restart it`)
     const spread = new Spread(
       name,
@@ -263,8 +271,8 @@ export class Cluster {
       whenRegistered: undefined,
       process,
       client: process.store,
-      replica: { isJoined: false, keys: [] },
-      entry: undefined,
+      replica: { isJoined: false, keys: [], entries: 0, isBehind: false },
+      entries: {},
       isUnknownAcross: side > 0,
     }
     this.#members[index] = member
@@ -298,7 +306,7 @@ export class Cluster {
     process.on('member', (notice) => isCurrent() && this.#memberChanged(member, notice))
     process.on('ring-stored', (notice) => {
       if (!isCurrent()) return
-      member.entry = notice.entries[name]
+      member.entries = notice.entries
       this.#measure((spread) => spread.stored(name, notice))
     })
     process.on('values', ({ values }) => {
@@ -318,6 +326,18 @@ export class Cluster {
     this.store.willChange(name, 'killed')
     this.#markEnded(member, 'killed', what)
     this.#log.expect(foundDead(name), () => this.#listening().every(({ statuses }) => isGone(statuses.get(name))))
+  }
+
+  /** Removes from the chart's ring the killed members that the store has dropped, so that the live pages agree. */
+  #forgetKilled(): void {
+    const { spread, store } = this
+    // The removal would replace the change that is being measured.
+    const writer = spread && !spread.isComplete && !spread.isLost ? spread.writer : undefined
+    for (const member of this.#members) {
+      const id = member.name
+      if (member.condition !== 'killed' || id === writer || !store.ring || store.isInRing(member)) continue
+      for (const { entries, process } of this.#running()) if (id in entries) process.send({ do: 'forget', id })
+    }
   }
 
   #markEnded(member: ClusterMember, condition: 'killed' | 'stopped', what: string): void {

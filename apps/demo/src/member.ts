@@ -113,6 +113,10 @@ async function execute(node: HearsayNode, transport: CuttableTransport, command:
       return
     case 'register':
       return node.ring(RING).join({ tokens: command.tokens })
+    case 'forget':
+      // Another member may have been first.
+      if (node.ring(RING).view().instance(command.id)) await node.ring(RING).forget(command.id, { evenIfHealthy: true })
+      return
     case 'set-read-only':
       return node.ring(RING).setReadOnly(command.readOnly)
     case 'write':

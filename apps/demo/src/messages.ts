@@ -30,6 +30,8 @@ export type Command =
   | { readonly do: 'report' }
   /** Join the ring. */
   | { readonly do: 'register'; readonly tokens: number }
+  /** Remove the instance of a killed member from the ring. */
+  | { readonly do: 'forget'; readonly id: string }
   /** Set the read-only flag of the member's ring instance. */
   | { readonly do: 'set-read-only'; readonly readOnly: boolean }
   | { readonly do: 'write'; readonly key: string; readonly value: string }

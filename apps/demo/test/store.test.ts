@@ -60,7 +60,7 @@ describe('a key', () => {
   const holder = (name: string, ...keys: string[]) => ({
     name,
     condition: 'running',
-    replica: { isJoined: true, keys },
+    replica: { isJoined: true, keys, entries: keys.length, isBehind: false },
   })
 
   it('has moved to the new process of a member that was restarted', () => {

@@ -12,6 +12,8 @@ export interface KeyJson extends KeyMove, Pick<Tally, 'lost' | 'unreadable'> {
   readonly position: number
   /** The members whose processes have the key. */
   readonly holders: readonly string[]
+  /** Those of them that may lack its latest write. */
+  readonly behind: readonly string[]
 }
 
 export interface StoreJson extends Tally {
@@ -28,21 +30,16 @@ export interface StoreJson extends Tally {
   readonly keys: readonly KeyJson[]
 }
 
-export function storeJson({
-  ledger,
-  isStarted,
-  ring,
-  blockers,
-  movement,
-  isMoving,
-  holders,
-}: StoreOperator): StoreJson {
+export function storeJson(store: StoreOperator): StoreJson {
+  const { ledger, isStarted, ring, blockers, movement, isMoving, holders } = store
   const keyJson = (key: string): KeyJson => {
     const { lost, unreadable } = ledger.tally([key])
+    const own = holders.filter(({ replica }) => replica.keys.includes(key))
     return {
       key,
       position: fnv1a32(key) / 2 ** 32,
-      holders: holders.flatMap(({ name, replica }) => (replica.keys.includes(key) ? name : [])).sort(),
+      holders: own.map(({ name }) => name).sort(),
+      behind: own.flatMap((each) => (store.mayBeBehind(each) ? each.name : [])).sort(),
       ...(movement?.of(key, holders) ?? { from: [], to: [] }),
       lost,
       unreadable,

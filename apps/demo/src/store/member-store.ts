@@ -2,12 +2,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ringPicture } from '@hearsay/admin/internal'
 import { type ReplicatedMap, replicatedMap } from '@hearsay/map'
-import { defineRequest, type HearsayNode } from '@hearsay/node'
-import type { ReplicaState, StoreClient } from './protocol.ts'
+import type { HearsayNode, RingView } from '@hearsay/node'
+import { COPY_COUNT, type ReplicaState, type StoreClient, storeKeys } from './protocol.ts'
 
 const NAME = 'demo'
-/** The map's own request for the keys that one member has, which its API does not show. */
-const listKeys = defineRequest<{ after: null }, string[]>(`map/${NAME}/list`)
 
 const CALL_TIMEOUT_MS = 3000
 /** Pause before a join that has failed is repeated. */
@@ -20,14 +18,26 @@ export async function joinStore(
   report: (state: ReplicaState) => void,
   onError: (error: unknown) => void,
 ): Promise<void> {
-  while (!(await replicatedMap(node, NAME).catch(onError))) await sleep(REJOIN_DELAY_MS)
+  const map = await replicatedMap(node, NAME).catch(onError)
+  if (!map) return sleep(REJOIN_DELAY_MS).then(() => joinStore(node, report, onError))
   for (; ; await sleep(REPORT_INTERVAL_MS, undefined, { ref: false })) {
-    const keys = await node
-      .rpc(listKeys)
-      .request(node.name, { after: null })
-      .catch(() => undefined)
-    if (keys) report({ isJoined: true, keys })
+    const [view, { entries }] = [map.ring.view(), map.metrics()]
+    const { unavailable = [], behind = [] } = map.ring.moveMetrics()?.status ?? {}
+    const keys = entries === 0 ? [] : storeKeys.filter((key) => replicasOf(key, view, unavailable).has(node.name))
+    report({ isJoined: true, keys, entries, isBehind: behind.includes(node.name) })
   }
+}
+
+/** Walks the ring from a key. Unlike a lookup, it includes the instances that are down, which keep their keys. */
+function replicasOf(key: string, view: RingView, unavailable: readonly string[]): ReadonlySet<string> {
+  const ids = new Set<string>()
+  let next = view.owner(key)
+  for (let step = 0; next && step < view.tokenCount && ids.size < COPY_COUNT; step++) {
+    const { id, state } = next.instance
+    if (state === 'ACTIVE' || state === 'LEAVING' || unavailable.includes(id)) ids.add(id)
+    next = view.owner({ token: next.token })
+  }
+  return ids
 }
 
 let caller: Promise<ReplicatedMap<number>> | undefined

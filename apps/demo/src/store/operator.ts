@@ -22,6 +22,9 @@ export type StoreMember = Holder &
 const refuse = (): Promise<never> => Promise.reject(new Error('no member is running'))
 const noClient: StoreClient = { write: refuse, read: refuse, forget: refuse, inspect: refuse }
 
+/** Whether a member has keys that its view of the ring does not account for, as it does at the end of a move. */
+const hasOtherKeys = ({ replica }: Holder): boolean => replica.entries > replica.keys.length
+
 export class StoreOperator {
   readonly ledger: Ledger = new Ledger()
   /** Whether the first members have joined, so that the writes have begun. */
@@ -60,6 +63,18 @@ export class StoreOperator {
   /** The members without their data that no move has been able to replace or refill. */
   get blockers(): readonly string[] {
     return now() - this.#progressedAt < BLOCKED_AFTER_MS ? [] : this.#withoutData().map(({ name }) => name)
+  }
+
+  /** Whether a member may lack acknowledged writes: it has missed some, is out of reach, or lacks keys. */
+  mayBeBehind({ name, replica }: Holder): boolean {
+    const { behind = [], unavailable = [] } = this.ring?.status ?? {}
+    return replica.isBehind || replica.entries < replica.keys.length || [...behind, ...unavailable].includes(name)
+  }
+
+  /** Whether the store still counts on a member. */
+  isInRing({ name }: Holder): boolean {
+    const { picture, status } = this.ring ?? {}
+    return Boolean(picture?.instances.some(({ id }) => id === name) || status?.unavailable.includes(name))
   }
 
   follow(member: StoreMember): void {
@@ -138,7 +153,8 @@ export class StoreOperator {
   }
 
   #isSettled(member: StoreMember): boolean {
-    return hasEnded(member) ? !this.#isInRing(member) : member.replica.isJoined && member.condition !== 'stopping'
+    if (hasEnded(member)) return !this.isInRing(member)
+    return member.replica.isJoined && !hasOtherKeys(member) && member.condition !== 'stopping'
   }
 
   #settle(): void {
@@ -151,16 +167,11 @@ export class StoreOperator {
     this.#log.add(`the handover has ended: ${counted(count, 'key')} got a new replica`)
   }
 
-  #isInRing({ name }: StoreMember): boolean {
-    const { picture, status } = this.ring ?? {}
-    return Boolean(picture?.instances.some(({ id }) => id === name) || status?.unavailable.includes(name))
-  }
-
   /** Returns the members of the ring that are known to be dead, or have restarted and not got their data back. */
   #withoutData(): readonly StoreMember[] {
     return this.#members.filter((member) =>
       hasEnded(member)
-        ? this.#isInRing(member) && this.#isGone(member)
+        ? this.isInRing(member) && this.#isGone(member)
         : !member.replica.isJoined && this.ring?.status?.unavailable.includes(member.name),
     )
   }
@@ -188,7 +199,7 @@ export class StoreOperator {
   /** The keys are written together at first, and evenly spaced from then on. */
   async #keepWriting(key: string, index: number): Promise<void> {
     let pauseMs = (WRITE_INTERVAL_MS * index) / storeKeys.length
-    const hasCopy = (): boolean => this.holders.some(({ replica }) => replica.keys.includes(key))
+    const hasCopy = (): boolean => this.holders.some((each) => each.replica.keys.includes(key) || hasOtherKeys(each))
     for (; !this.#isClosed; pauseMs = WRITE_INTERVAL_MS) {
       await this.ledger.check(this.#client, key, hasCopy)
       await this.ledger.write(this.#client, key)

@@ -6,6 +6,9 @@ import type { MoveStatus } from '@hearsay/node'
 export const storeKeys: readonly string[] =
   'apple bean cherry date fig grape kale kiwi leek lemon lime mango melon nut olive onion pea pear plum yam'.split(' ')
 
+/** Number of replicas that a map gives each key. */
+export const COPY_COUNT = 3
+
 /** One write to the store. */
 export interface Item {
   readonly key: string
@@ -33,5 +36,10 @@ export interface StoreClient {
 export interface ReplicaState {
   /** Whether the member has joined the map, so that it has its data. */
   readonly isJoined: boolean
+  /** The keys that the member's view of the ring assigns to it, or none while its part of the map is empty. */
   readonly keys: readonly string[]
+  /** Number of keys that it really has. It differs from that of `keys` while some are missing, or the view is old. */
+  readonly entries: number
+  /** Whether the member knows that it has missed writes. */
+  readonly isBehind: boolean
 }

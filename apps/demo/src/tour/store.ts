@@ -2,7 +2,7 @@
 import type { MemberProcess } from '../member-process.ts'
 import { Ledger } from '../store/ledger.ts'
 import { type Holder, Movement } from '../store/movement.ts'
-import { storeKeys } from '../store/protocol.ts'
+import { COPY_COUNT, storeKeys } from '../store/protocol.ts'
 import type { TourCluster } from './tour-cluster.ts'
 
 /** Makes a member join the store. The result follows the member's reports. */
@@ -26,7 +26,11 @@ export async function replicatedStore(cluster: TourCluster, joined: readonly Hol
   const writeAll = (): Promise<unknown> => Promise.all(storeKeys.map((key) => ledger.write(client, key)))
   const checkAll = (): Promise<unknown> => Promise.all(storeKeys.map((key) => ledger.check(client, key)))
   const replicated = (some: readonly Holder[]): Promise<unknown> =>
-    cluster.until(() => some.flatMap(({ replica }) => replica.keys).length >= 3 * storeKeys.length)
+    cluster.until(
+      () =>
+        some.every(({ replica }) => replica.entries === replica.keys.length) &&
+        some.flatMap(({ replica }) => replica.keys).length === COPY_COUNT * storeKeys.length,
+    )
   await writeAll()
   // A write is acknowledged before its third replica has it.
   await replicated(holders)
