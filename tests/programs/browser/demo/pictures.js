@@ -14,7 +14,10 @@ try {
   await press('Stop autoplay')
   await page.locator('#readBack', { hasText: /\d{3}/ }).waitFor()
   await press('Kill eve')
-  await page.getByText(/eve was killed: \d+ of/).waitFor()
+  await page.locator('#store-change', { hasText: /eve was killed: \d+ of/ }).waitFor()
+  // The members that took over repair the writes that eve missed, after a report that is sent within 2 s.
+  await page.waitForTimeout(3000)
+  await page.locator('#store-keys:not(:has(.behind))').waitFor()
   await press('Start autoplay')
   await page.getByText('it restarts eve').waitFor()
   await page.mouse.move(0, 0)
