@@ -3,7 +3,7 @@
  * refuses it, the side that is behind catches up, and the call continues with the responses that it has.
  */
 import type { Disarm } from '@hearsay/runtime'
-import { type Cancellation, codeOf, messageOf, shown } from '@hearsay/runtime/internal'
+import { type Cancellation, codeOf, isThenable, messageOf, shown, warnOfCallback } from '@hearsay/runtime/internal'
 import { type ReplicaFailure, RingError } from '../errors.ts'
 import { isMistake } from '../options/ask-instance.ts'
 import type { ItemResponse, OnQuorum } from '../requests/replica-call.ts'
@@ -291,7 +291,8 @@ export class PlacedCall {
         const replicas = this.#replicas[item]!
         if (!this.#settle || decided[item] || !this.#hasQuorum(replicas, item, this.#hasResponded)) continue
         decided[item] = true
-        this.#request.onQuorum!(item, this.#responsesOf(replicas, item))
+        const result: unknown = this.#request.onQuorum!(item, this.#responsesOf(replicas, item))
+        if (isThenable(result)) result.then(undefined, (error) => warnOfCallback('onQuorum', error))
       }
     } catch (error) {
       this.#fail(error)

@@ -33,7 +33,8 @@ export interface BatchRequestOptions<Item, Answer = unknown> extends ReplicaRequ
   readonly key: (item: Item) => RingKey
   /**
    * In a ring with `handover`, called with an item's index and its responses as soon as it has reached a quorum. An item
-   * that cannot reach one then fails the call only after the others. What it throws rejects the call. Default: none.
+   * that cannot reach one then fails the call only after the others. What it throws rejects the call. A promise is not
+   * awaited, and its rejection becomes a process warning. Default: none.
    */
   readonly onQuorum?: OnQuorum<Answer> | undefined
   /**

@@ -3,7 +3,7 @@
 import { defineRequest, type ItemResponse } from '@hearsay/node'
 import { upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import { ReplicatedStore } from '@hearsay/test-kit/simulation/replicated-store.ts'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 
 const echo = defineRequest<string[], string[]>('echo')
 const keys = upTo(60).map((index) => `key-${index * 7919}`)
@@ -73,6 +73,13 @@ describe('onQuorum', () => {
       throw new Error('mistake')
     }
     await expect(cluster.finish(batch({ onQuorum }))).rejects.toThrow('mistake')
+  })
+
+  it('causes a warning, and no unhandled rejection, if its promise rejects', async () => {
+    const { cluster, batch } = await storesOf(['a', 'b', 'c'])
+    using emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    await cluster.finish(batch({ onQuorum: () => Promise.reject(new Error('mistake')) }))
+    expect(String(emitWarning.mock.calls[0])).toContain('onQuorum')
   })
 
   it('is refused in a ring without handover', async () => {
