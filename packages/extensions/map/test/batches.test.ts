@@ -33,6 +33,15 @@ it('reads and writes at once more large values than fit into a request', async (
   expect(values.map((value, at) => value === (at === 0 ? undefined : valueAt(keys[at - 1]!)))).not.toContain(false)
 })
 
+it('fails no call in a burst of large values that exceeds the send queue', async () => {
+  const { map, other, run } = await mapsOf(2)
+  const value = new Uint8Array(1_000_000)
+  const keys = keysUpTo(80)
+  await run(Promise.all(keys.flatMap((key) => [map.set(key, value), map.set(`small ${key}`, 1)])))
+  const lengthOf = async (key: string) => Object(await other.get(key)).length
+  expect(await run(Promise.all(keys.map(lengthOf)))).toEqual(keys.map(() => value.length))
+})
+
 it('deletes and extends keys in the same turn in which other writes overfill the members', async () => {
   const { map, run } = await mapsOf(3, { maxBytes: 10_000 })
   await run(Promise.all([map.set('deleted', 1), map.set('extended', 2)]))

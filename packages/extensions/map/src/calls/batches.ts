@@ -4,9 +4,14 @@ import type { RequestDefinition } from '@hearsay/runtime/internal'
 import { MapError } from '../errors.ts'
 import { BATCH_BYTES, CALL_MS } from '../protocol.ts'
 import type { MapSystem } from '../system.ts'
+import { Slots } from './slots.ts'
 
 /** Maximum number of items in a batch, so that a replica does not hold up its event loop. */
 const MAX_BATCH_ITEMS = 256
+/** A larger item gets a request of its own, so that it neither delays nor fails others. */
+const MAX_SHARED_ITEM_BYTES = 32 * 1024
+/** Maximum number of such requests in flight. With the largest values, they fill a quarter of a member's send queue. */
+const MAX_LONE_REQUESTS = 16
 /** Maximum difference between the deadlines in a batch, since the earliest applies to all of its items. */
 const MAX_DEADLINE_SPREAD_MS = 1000
 /** How long a read waits for the majority that it has asked, before it also asks the other replica. */
@@ -33,6 +38,7 @@ export class Batches<Item, Answer> {
   readonly #rpc: ReplicaRpc<RequestDefinition>
   readonly #rules: BatchRules<Item>
   readonly #system: MapSystem
+  readonly #loneSlots = new Slots(MAX_LONE_REQUESTS)
   #open: Batch<Item, Answer> | undefined
   /** The number of items that were sent, and are undecided. */
   #inFlightCount = 0
@@ -51,6 +57,8 @@ export class Batches<Item, Answer> {
 
   /** Resolves with the responses of a quorum of the item's replicas. After `untilMs`, the item is no longer sent. */
   send(item: Item, untilMs?: number): Promise<ItemResponse<Answer>[]> {
+    const bytes = this.#rules.size?.(item) ?? 0
+    if (bytes > MAX_SHARED_ITEM_BYTES) return this.sendAlone(item, untilMs)
     const open = this.#open
     const fits =
       open !== undefined &&
@@ -58,12 +66,14 @@ export class Batches<Item, Answer> {
       open.bytes < BATCH_BYTES &&
       Math.abs((untilMs ?? 0) - (open.untilMs ?? 0)) <= MAX_DEADLINE_SPREAD_MS
     if (!fits) this.#open = this.#begin()
+    this.#open!.bytes += bytes
     return this.#add(this.#open!, item, untilMs)
   }
 
-  /** Like {@link send}, for an item that was held back by others in its batch. */
-  sendAlone(item: Item, untilMs?: number): Promise<ItemResponse<Answer>[]> {
-    return this.#add(this.#begin(), item, untilMs)
+  /** Like {@link send}, for an item that may be large, or that others in its batch have held back. */
+  async sendAlone(item: Item, untilMs?: number): Promise<ItemResponse<Answer>[]> {
+    await this.#loneSlots.acquire()
+    return this.#add(this.#begin(), item, untilMs).finally(() => this.#loneSlots.release())
   }
 
   #begin(): Batch<Item, Answer> {
@@ -79,7 +89,6 @@ export class Batches<Item, Answer> {
     const call = Promise.withResolvers<ItemResponse<Answer>[]>()
     batch.items.push(item)
     batch.calls.push(call)
-    batch.bytes += this.#rules.size?.(item) ?? 0
     if (untilMs !== undefined) batch.untilMs = Math.min(batch.untilMs ?? untilMs, untilMs)
     return call.promise
   }

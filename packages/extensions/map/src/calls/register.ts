@@ -137,7 +137,7 @@ export class Register {
   async #find(key: string, signal: AbortSignal | undefined): Promise<Found> {
     const startMs = this.#system.now()
     let responses = await this.#reads.send(key)
-    if (responses.some(isOmitted)) responses = await this.#reads.sendAlone(key)
+    if (responses.some(isOmitted)) responses = await this.#reads.sendAlone(key, startMs + CALL_MS)
     const entries = responses.map(({ answer, index }) => answer.states[index]! && entryOf(key, answer.states[index]))
     const entry = entries.reduce((newest, each) => (isNewer(each, newest) ? each : newest))
     const isAgreed = entries.every((each) => !isNewer(entry, each))

@@ -1,8 +1,9 @@
 /** Decides when a member's calls start: after its earlier writes of the same key, and only so many at a time. */
-import { Fifo, unlessAborted } from '@hearsay/runtime/internal'
+import { unlessAborted } from '@hearsay/runtime/internal'
 import { MapError } from '../errors.ts'
 import { CALL_MS } from '../protocol.ts'
 import type { MapSystem } from '../system.ts'
+import { Slots } from './slots.ts'
 
 /** Maximum number of running calls. With more, the second request of each would wait behind the first of all others. */
 const MAX_RUNNING_CALLS = 512
@@ -14,9 +15,8 @@ export class Turns {
   readonly #system: MapSystem
   /** For each key with a write in flight, when the latest one settles. */
   readonly #writes = new Map<string, Promise<void>>()
-  /** Each waits for at most {@link CALL_MS}, and then for one running call. */
-  readonly #waiting = new Fifo<() => void>()
-  #runningCount = 0
+  /** A call waits for at most {@link CALL_MS}, and then for one running call. */
+  readonly #slots = new Slots(MAX_RUNNING_CALLS)
 
   constructor(system: MapSystem) {
     this.#system = system
@@ -47,8 +47,8 @@ export class Turns {
   ): Promise<Result> {
     const startMs = this.#system.now()
     if (earlier) await earlier // mutant: map-own-order
-    if (this.#runningCount < MAX_RUNNING_CALLS) this.#runningCount++
-    else await new Promise<void>((resolve) => this.#waiting.push(resolve))
+    const waiting = this.#slots.acquire()
+    if (waiting) await waiting
     try {
       signal?.throwIfAborted()
       if (this.#system.now() - startMs < CALL_MS) return await call()
@@ -57,9 +57,7 @@ export class Turns {
         `the call waited ${CALL_MS / 1000} s for earlier ones. Await some calls before making more, and check the members`,
       )
     } finally {
-      const next = this.#waiting.shift()
-      if (next) next()
-      else this.#runningCount--
+      this.#slots.release()
     }
   }
 }
