@@ -7,6 +7,7 @@ import { type Cancellation, codeOf, isThenable, messageOf, shown, warnOfCallback
 import { type ReplicaFailure, RingError } from '../errors.ts'
 import { isMistake } from '../options/ask-instance.ts'
 import type { ItemResponse, OnQuorum } from '../requests/replica-call.ts'
+import { type Attempt, Callee, indexOfSorted, type Outcome } from './callee.ts'
 import { OUTGOING } from './holder.ts'
 import { moversOf } from './layout.ts'
 import type { RingLink } from './link.ts'
@@ -58,75 +59,14 @@ export interface PlacedResponse {
   readonly answer: unknown
 }
 
-/** What has become of a request. `stopped` is tried again, and `failed` may have run. */
-type Outcome = 'sent' | 'stopped' | 'failed' | { readonly epoch: number }
-
 type Settlers = Pick<PromiseWithResolvers<PlacedResponse[]>, 'resolve' | 'reject'>
-
-/** One request to one instance. */
-interface Attempt {
-  /** The ascending indexes of the items for which the outcome holds. A call without keys has the one item 0. */
-  items: number[]
-  /** The items that the request had, some of which may no longer be among `items`. */
-  readonly sent: readonly number[]
-  outcome: Outcome
-  answer: unknown
-  /** Whether the instance is losing one of the items in a move. */
-  isOutgoing: boolean
-}
-
-/** What a call knows of one instance. */
-class Callee {
-  // Invariant: no item is in two attempts.
-  readonly id: string
-  attempts: Attempt[] = []
-  /** The request that the current pass is filling. */
-  unsent: Attempt | undefined
-  /** The member that runs the instance, as it was looked up in the pass `routedIn`. */
-  member: string | undefined
-  routedIn = 0
-  /** A hedged read first asks the replicas with the lowest ranks. */
-  rank: number | undefined
-  hasAnswered = false
-  answer: unknown
-
-  constructor(id: string) {
-    this.id = id
-  }
-
-  attemptOf(item: number): Attempt | undefined {
-    for (const attempt of this.attempts) if (indexOfSorted(attempt.items, item) >= 0) return attempt
-    return undefined
-  }
-
-  /** Records the unsent request as sent, and returns it. */
-  begin(): Attempt {
-    const attempt = this.unsent!
-    this.unsent = undefined
-    this.attempts = this.attempts.length === 0 ? [attempt] : [...this.attempts, attempt]
-    return attempt
-  }
-
-  /** Forgets some attempts, so that their items are sent again. */
-  forget(isForgotten: (attempt: Attempt) => boolean): void {
-    this.attempts = this.attempts.filter((attempt) => !isForgotten(attempt))
-  }
-}
 
 const newCallee = (id: string): Callee => new Callee(id)
 const isStopped = ({ outcome }: Attempt): boolean => outcome === 'stopped'
 
-function indexOfSorted(numbers: readonly number[], wanted: number): number {
-  // In a small ring, every instance gets every item.
-  if (wanted < numbers.length && numbers[wanted] === wanted) return wanted
-  let low = 0
-  for (let high = numbers.length; low < high;) {
-    const middle = (low + high) >> 1
-    if (numbers[middle]! < wanted) low = middle + 1
-    else high = middle
-  }
-  return low < numbers.length && numbers[low] === wanted ? low : -1
-}
+/** Returns a sentence of an error message, or nothing if there is no instance to name. */
+const listed = (kind: string, instances: readonly string[]): string =>
+  instances.length === 0 ? '' : ` ${kind} instances: ${instances.slice(0, MAX_NAMED).join(', ')}.`
 
 export class PlacedCall {
   // Invariants: an item is sent to an instance again only if its handler has not run, or the instance has had to copy
@@ -195,10 +135,11 @@ export class PlacedCall {
     const isFirst = this.#pass++ === 0
     const leftMs = isFirst ? timeoutMs : this.#leftMs
     if (placement && placement !== this.#placement) this.#follow(placement)
+    // First, because only the items that remain undecided can keep the call waiting.
+    if (!isFirst) this.#decide(this.#replicas.keys())
     // Nothing is sent while too few replicas are running, so that the caller can safely try elsewhere.
     const isPossible = placement !== undefined && this.#isPossible
     if (placement && (isPossible || this.#hasSent) && leftMs >= 0) this.#sendUnsent(placement, leftMs)
-    if (!isFirst) this.#decide(this.#replicas.keys())
     if (!this.#settle || this.#succeeds()) return
     if (!isPossible || leftMs < 0) void this.#recover()
     else if (!isFirst && this.#hasStopped) this.#retrySoon()
@@ -491,21 +432,20 @@ export class PlacedCall {
     const { name, instance } = this.#request
     const subject = `${shown(name)} to the ring ${this.#link.key}`
     if (instance !== undefined) return this.#errors?.get(instance) ?? this.#notCalled(instance)
-    if (!this.#hasSent) {
-      const seats = this.#placement?.layout.seats ?? []
-      const absent = seats.filter(({ id, isLacking }) => isLacking || this.#link.routeTo(id) === undefined)
-      const names =
-        absent.length === 0
-          ? ''
-          : ` Unavailable instances: ${absent
-              .slice(0, MAX_NAMED)
-              .map(({ id }) => id)
-              .join(', ')}.`
-      return new RingError('NOT_ENOUGH_REPLICAS', `${subject} was not sent: too few replicas are running.${names}`)
-    }
+    const seats = this.#placement?.layout.seats ?? []
+    const absent = seats.filter(({ id, isLacking }) => isLacking || this.#link.routeTo(id) === undefined)
+    const unavailable = listed(
+      'Unavailable',
+      absent.map(({ id }) => id),
+    )
+    if (!this.#hasSent)
+      return new RingError(
+        'NOT_ENOUGH_REPLICAS',
+        `${subject} was not sent: too few replicas are running.${unavailable}`,
+      )
     const failures = Array.from(this.#errors ?? [], ([id, error]): ReplicaFailure => ({ instance: id, error }))
-    const reasons = failures.slice(0, MAX_NAMED).map(({ instance: id, error }) => `${id} (${messageOf(error)})`)
-    const message = `${subject} did not reach a quorum. Failed instances: ${reasons.join(', ')}.`
+    const reasons = failures.map(({ instance: id, error }) => `${id} (${messageOf(error)})`)
+    const message = `${subject} did not reach a quorum.${listed('Failed', reasons) || unavailable}`
     return Object.assign(new RingError('NO_QUORUM', message, { cause: failures.at(-1)?.error }), { failures })
   }
 }

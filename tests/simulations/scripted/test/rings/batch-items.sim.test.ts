@@ -13,11 +13,13 @@ async function storesOf(names: readonly string[], hooks: object | null = {}) {
   const cluster = await ReplicatedStore.create()
   const stores = await cluster.add(names, () => ({ hooks }))
   const received = new Map<string, string[]>()
-  const faults = new Map<string, 'throws' | 'hangs'>()
+  const faults = new Map<string, 'throws' | 'hangs' | 'lags'>()
   for (const { name, node } of stores)
     node.rpc(echo).handle((body) => {
       received.getOrInsert(name, []).push(...body)
       if (faults.get(name) === 'throws') throw new Error('refused')
+      if (faults.get(name) === 'lags')
+        return new Promise<string[]>((resolve) => cluster.world.schedule(3000, () => resolve(body)))
       return faults.has(name) ? new Promise<never>(() => {}) : body
     })
   await cluster.wait(2000)
@@ -66,6 +68,18 @@ describe('onQuorum', () => {
       expect(decided.size).toBe(intact.length)
     },
   )
+
+  it('rejects for the remaining items if the others are decided after a change of the layout', async () => {
+    const { cluster, stores, faults, decided, batch } = await storesOf(['a', 'b', 'c', 'd'])
+    faults.set('a', 'throws').set('b', 'throws').set('c', 'lags')
+    const failure = batch({ op: 'read' }, stores[3]).catch((error) => error)
+    await cluster.wait(100)
+    const joined = cluster.join('e')
+    await cluster.wait(3000)
+    expect(decided.size).toBeGreaterThan(0)
+    expect(await cluster.finish(failure)).toMatchObject({ code: 'NO_QUORUM' })
+    await cluster.finish(joined)
+  })
 
   it('rejects the call with what it throws', async () => {
     const { cluster, batch } = await storesOf(['a', 'b', 'c'])
