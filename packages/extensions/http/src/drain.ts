@@ -13,7 +13,7 @@ import {
   whenAborted,
 } from '@hearsay/runtime/internal'
 import { ForwardedSocket } from './forwarded-socket.ts'
-import { assertServer, connectionEvent, isUpgraded, stopListening } from './system.ts'
+import { assertServer, connectionEvent, isTwin, isUpgraded, stopListening } from './system.ts'
 
 /** Options of {@link drain}. */
 export interface DrainOptions {
@@ -75,6 +75,8 @@ export function drain(server: NetServer, options: DrainOptions): Promise<void> {
 
 class Connections {
   readonly #server: Server
+  /** The server, and its twins that have had a request. */
+  readonly #servers = new Set<Server>()
   /** The connections that carry HTTP. */
   readonly #parsed = new Map<Socket, Connection>()
   /** Those of TCP, including any whose TLS handshake is incomplete. */
@@ -83,6 +85,7 @@ class Connections {
 
   constructor(server: Server) {
     this.#server = server
+    this.#servers.add(server)
     server.on('connection', (socket: Socket) => {
       if (socket instanceof ForwardedSocket) return
       this.#accepted.add(socket)
@@ -102,7 +105,8 @@ class Connections {
     }
     const { promise, resolve } = Promise.withResolvers<void>()
     const stopDeadline = nodeClock.arm(timeoutMs, resolve)
-    stopListening(this.#server, () => resolve())
+    const closed = [...this.#servers].map((server) => new Promise<void>((done) => stopListening(server, done)))
+    void Promise.all(closed).then(() => resolve())
     check()
     await promise
     stopChecks?.()
@@ -121,7 +125,8 @@ class Connections {
 
   readonly #requestStarted = (message: unknown): void => {
     const { server, socket, response } = message as { server: Server; socket: Socket; response: ServerResponse }
-    const connection = server === this.#server ? this.#track(socket) : undefined
+    if (!this.#servers.has(server) && isTwin(this.#server, server)) this.#servers.add(server)
+    const connection = this.#servers.has(server) ? this.#track(socket) : undefined
     if (!connection) return
     connection.response = response
     if (this.#isDraining) response.shouldKeepAlive = false

@@ -41,17 +41,20 @@ export function addPendingOutput(response: ServerResponse, bytes: number): void 
   ;(response as unknown as { _onPendingData(bytes: number): void })._onPendingData(bytes)
 }
 
-/**
- * Calls back for each further server that begins to listen on the same port with the same application, as Fastify
- * creates for the second address of `localhost`. Returns a function that stops watching.
- */
+const portOf = (server: NetServer): number | undefined => (server.address() as AddressInfo | null)?.port
+
+/** Whether `other` serves the same application on the same port, as Fastify's server for a second address of `localhost`. */
+export const isTwin = (server: NetServer, other: NetServer): boolean =>
+  other !== server &&
+  other.listeners('request').some((each) => server.listeners('request').includes(each)) &&
+  portOf(other) !== undefined &&
+  portOf(other) === portOf(server)
+
+/** Calls back for each twin that begins to listen. Returns a function that stops watching. */
 export function watchTwins(server: HttpServer, found: (twin: HttpServer) => void): () => void {
-  const portOf = (each: NetServer): number | undefined => (each.address() as AddressInfo | null)?.port
   const listened = (message: unknown): void => {
-    const { server: other } = message as { server: NetServer }
-    const isTwin = other !== server && portOf(other) !== undefined && portOf(other) === portOf(server)
-    if (isTwin && other.listeners('request').some((each) => server.listeners('request').includes(each)))
-      found(other as HttpServer)
+    const { server: other } = message as { server: HttpServer }
+    if (isTwin(server, other)) found(other)
   }
   subscribe(LISTENED, listened)
   return () => void unsubscribe(LISTENED, listened)

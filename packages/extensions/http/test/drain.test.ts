@@ -125,6 +125,20 @@ it.concurrent('cuts a forwarded event stream at the deadline', async () => {
   expect(await client.closed).toBe('ECONNRESET')
 })
 
+it.concurrent("waits for a request on the application's server for a second address", async ({ skip }) => {
+  const app = () => {}
+  const [server, twin] = [createServer(app), createServer(app)]
+  const port = await listen(server)
+  await once(twin.listen(port, '127.0.0.2'), 'listening').catch(() => skip('macOS has one loopback address'))
+  const stop = draining(server)
+  const fetched = fetch(`http://127.0.0.2:${port}`)
+  const response = await nextResponse(twin)
+  const drained = stop().then(() => response.writableEnded)
+  await Promise.race([drained, sleep(200)])
+  response.end('late')
+  expect([await (await fetched).text(), await drained]).toEqual(['late', true])
+})
+
 it.each([undefined, {}, { on: 'SIGTERM' }, { on: [] }, { on: ['SIGKILL'] }])('throws for the options %j', (options) => {
   expect(() => drain(createServer(), options as never)).toThrow(
     expect.objectContaining({ code: 'CONFIG_INVALID', message: expect.stringMatching(/^drain: on /) }),
