@@ -10,8 +10,8 @@ export const CALL_MS = 30_000
 export const EXPIRY_GRACE_MS: number = CALL_MS + 5000
 /** How long a replica keeps a marker that all replicas have. It outlasts every call and every batch of a copy. */
 export const MARKER_DELAY_MS = 120_000
-/** A request or a response takes no further value once its values have this size. */
-export const BATCH_BYTES = 512 * 1024
+/** A larger value gets a request of its own, so that it neither delays nor fails the calls of other keys. */
+export const MAX_SHARED_VALUE_BYTES = 32 * 1024
 /** Number of keys in a full response to `list`. */
 export const LIST_PAGE_KEYS = 512
 
@@ -23,8 +23,8 @@ export interface Clocks {
 }
 
 export interface Read extends Clocks {
-  /** One for each key, until their values have {@link BATCH_BYTES}. The caller asks for the others again. */
-  readonly states: readonly (State | null)[]
+  /** One for each key: `null` if it has no entry, and `false` if its value is too large for this kind of request. */
+  readonly states: readonly (State | null | false)[]
 }
 
 /** A `set` that is about to be sent. */
@@ -43,6 +43,8 @@ export interface Protocol {
   readonly ring: RingDefinition
   /** Returns the entries of keys. */
   readonly read: RequestDefinition<readonly string[], Read>
+  /** Like `read`, for a value beyond {@link MAX_SHARED_VALUE_BYTES}. */
+  readonly fetch: RequestDefinition<readonly string[], Read>
   /** The first step of a `set`, which needs no entry. */
   readonly prepare: RequestDefinition<readonly Intent[], Prepared>
   /** Merges entries, and responds when they are durable. */
@@ -61,6 +63,7 @@ export function protocolOf(name: string): Protocol {
   return {
     ring: defineRing(key, { replicationFactor: 3 }),
     read: request('read'),
+    fetch: request('fetch'),
     prepare: request('prepare'),
     merge: request('merge'),
     inspect: request('inspect'),

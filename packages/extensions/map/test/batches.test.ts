@@ -43,11 +43,21 @@ it('fails no call in a burst of large values that exceeds the send queue', async
 })
 
 it('deletes and extends keys in the same turn in which other writes overfill the members', async () => {
-  const { map, run } = await mapsOf(3, { maxBytes: 10_000 })
+  const { map, maps, run } = await mapsOf(3, { maxBytes: 10_000 })
   await run(Promise.all([map.set('deleted', 1), map.set('extended', 2)]))
-  const writes = Promise.allSettled(keysUpTo(40).map((key) => map.set(key, 'x'.repeat(1000))))
+  const writes = Promise.allSettled(keysUpTo(40).map((key, at) => maps[at % 3]!.set(key, 'x'.repeat(1000))))
   expect(await run(Promise.all([map.delete('deleted'), map.expire('extended', 1000)]))).toEqual([undefined, true])
   expect((await run(writes)).map(({ status }) => status)).toContain('rejected')
+})
+
+it('accepts only as many writes of one turn as fit together', async () => {
+  const { map, run } = await mapsOf(3, { maxBytes: 10_000 })
+  const keys = keysUpTo(40)
+  const writes = await run(Promise.allSettled(keys.map((key) => map.set(key, 'x'.repeat(1000)))))
+  const values = await run(Promise.all(keys.map((key) => map.get(key))))
+  expect(values.map(Boolean)).toEqual(writes.map(({ status }) => status === 'fulfilled'))
+  expect(map.metrics().bytes).toBeGreaterThan(8000)
+  expect(map.metrics().bytes).toBeLessThanOrEqual(10_000)
 })
 
 it('aborts one call without the others of its turn', async () => {

@@ -46,7 +46,7 @@ it('fails all writes of a transaction when the disk is full, and goes on afterwa
   const small = replica.merge([entryOf('small')])
   expect(() => replica.merge([entryOf('large', 500_000)])).toThrow(/full/)
   await expect(small).rejects.toThrow(/full/)
-  expect([replica.table.stateOf('small'), replica.table.totals.entries]).toEqual([null, 1])
+  expect([replica.table.stateOf('small', 100), replica.table.totals.entries]).toEqual([null, 1])
   await replica.merge([entryOf('later')])
   expect(replica.table.totals).toEqual(new Table(database, nodeClock).totals)
 })

@@ -12,10 +12,11 @@ import {
   type StandardSchema,
   type TimeLimit,
 } from '@hearsay/runtime/internal'
+import { loneSlotsOf } from '../calls/batches.ts'
 import { Register } from '../calls/register.ts'
 import { Turns } from '../calls/turns.ts'
 import { MapError } from '../errors.ts'
-import { LIST_PAGE_KEYS, type Protocol, protocolOf } from '../protocol.ts'
+import { LIST_PAGE_KEYS, MAX_SHARED_VALUE_BYTES, type Protocol, protocolOf } from '../protocol.ts'
 import { Replica } from '../replica/replica.ts'
 import { Sweeper } from '../replica/sweeper.ts'
 import { openMemory } from '../storage/storage.ts'
@@ -63,7 +64,7 @@ async function start(node: Node, name: string, options: MapOptions): Promise<Rep
   const system: MapSystem = node.sharedSystem ?? nodeClock
   const protocol = protocolOf(name)
   const ring = node.ring(protocol.ring)
-  const register = new Register(ring, protocol, system)
+  const register = new Register(ring, protocol, system, loneSlotsOf(node))
   const turns = new Turns(system)
   const parts = { name, ring, schema, register, turns, list: ring.rpc(protocol.list) }
   const finishWrites = (limit: TimeLimit): Promise<unknown> => limit.allows(turns.flush())
@@ -106,7 +107,8 @@ async function start(node: Node, name: string, options: MapOptions): Promise<Rep
 /** Returns the functions that remove the handlers. */
 function serve(node: Node, protocol: Protocol, replica: Replica, sweeper: Sweeper): (() => void)[] {
   return [
-    node.rpc(protocol.read).handle((keys) => replica.read(keys)),
+    node.rpc(protocol.read).handle((keys) => replica.read(keys, MAX_SHARED_VALUE_BYTES)),
+    node.rpc(protocol.fetch).handle((keys) => replica.read(keys)),
     node.rpc(protocol.prepare).handle((intents) => replica.prepare(intents)),
     node.rpc(protocol.merge).handle((entries) => replica.merge(entries)),
     node.rpc(protocol.inspect).handle((entries) => replica.inspect(entries)),

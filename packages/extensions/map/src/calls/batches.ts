@@ -2,20 +2,26 @@
 import type { ItemResponse, ReplicaRpc, Ring } from '@hearsay/ring'
 import type { RequestDefinition } from '@hearsay/runtime/internal'
 import { MapError } from '../errors.ts'
-import { BATCH_BYTES, CALL_MS } from '../protocol.ts'
+import { CALL_MS, MAX_SHARED_VALUE_BYTES } from '../protocol.ts'
 import type { MapSystem } from '../system.ts'
 import { Slots } from './slots.ts'
 
 /** Maximum number of items in a batch, so that a replica does not hold up its event loop. */
 const MAX_BATCH_ITEMS = 256
-/** A larger item gets a request of its own, so that it neither delays nor fails others. */
-const MAX_SHARED_ITEM_BYTES = 32 * 1024
-/** Maximum number of such requests in flight. With the largest values, they fill a quarter of a member's send queue. */
+/** A batch takes no further item once its values have this size. */
+const BATCH_BYTES = 512 * 1024
+/** Maximum number of a member's requests for one large value. With the largest, they fill a quarter of a send queue. */
 const MAX_LONE_REQUESTS = 16
 /** Maximum difference between the deadlines in a batch, since the earliest applies to all of its items. */
 const MAX_DEADLINE_SPREAD_MS = 1000
 /** How long a read waits for the majority that it has asked, before it also asks the other replica. */
 const HEDGE_AFTER_MS = 25
+
+const slotsByNode = new WeakMap<object, Slots>()
+
+/** The maps of a node share its send queues, and so these slots. */
+export const loneSlotsOf = (node: object): Slots =>
+  slotsByNode.getOrInsertComputed(node, () => new Slots(MAX_LONE_REQUESTS))
 
 export interface BatchRules<Item> {
   readonly isRead?: boolean
@@ -38,7 +44,7 @@ export class Batches<Item, Answer> {
   readonly #rpc: ReplicaRpc<RequestDefinition>
   readonly #rules: BatchRules<Item>
   readonly #system: MapSystem
-  readonly #loneSlots = new Slots(MAX_LONE_REQUESTS)
+  readonly #loneSlots: Slots
   #open: Batch<Item, Answer> | undefined
   /** The number of items that were sent, and are undecided. */
   #inFlightCount = 0
@@ -47,8 +53,10 @@ export class Batches<Item, Answer> {
     ring: Ring,
     definition: RequestDefinition<readonly Item[], Answer>,
     system: MapSystem,
+    loneSlots: Slots,
     rules: BatchRules<Item>,
   ) {
+    this.#loneSlots = loneSlots
     this.#ring = ring
     this.#rpc = ring.rpc(definition as RequestDefinition)
     this.#rules = rules
@@ -58,7 +66,7 @@ export class Batches<Item, Answer> {
   /** Resolves with the responses of a quorum of the item's replicas. After `untilMs`, the item is no longer sent. */
   send(item: Item, untilMs?: number): Promise<ItemResponse<Answer>[]> {
     const bytes = this.#rules.size?.(item) ?? 0
-    if (bytes > MAX_SHARED_ITEM_BYTES) return this.sendAlone(item, untilMs)
+    if (bytes > MAX_SHARED_VALUE_BYTES) return this.sendAlone(item, untilMs)
     const open = this.#open
     const fits =
       open !== undefined &&

@@ -18,6 +18,7 @@ import {
 import type { MapSystem } from '../system.ts'
 import { Batches } from './batches.ts'
 import { type ClusterTime, clusterTime } from './cluster-time.ts'
+import type { Slots } from './slots.ts'
 
 /** The difference between the only two clocks of a call from which it asks for a third, and how long it waits for that. */
 const MAX_CLOCK_DIFFERENCE_MS = 1000
@@ -50,7 +51,7 @@ const liveValueOf = (found: Found): Uint8Array | undefined =>
 const highestCounterOf = (responses: readonly ReplicaResponse<Clocks>[]): number =>
   responses.reduce((highest, { answer }) => Math.max(highest, answer.counter), 0)
 
-const isOmitted = ({ answer, index }: ItemResponse<Read>): boolean => index >= answer.states.length
+const isOmitted = ({ answer, index }: ItemResponse<Read>): boolean => answer.states[index] === false
 
 const isRefused = ({ answer, index }: ItemResponse<Prepared>): boolean => answer.full.includes(index)
 
@@ -67,6 +68,7 @@ export class Register {
   readonly #ring: Ring
   readonly #system: MapSystem
   readonly #reads: Batches<string, Read>
+  readonly #fetches: Batches<string, Read>
   readonly #intents: Batches<Intent, Prepared>
   readonly #merges: Batches<Entry, void>
   readonly #prepare: ReplicaRpc<Protocol['prepare']>
@@ -76,12 +78,13 @@ export class Register {
   readonly #doubtful = new Set<string>()
   #mayAskAllAtMs = Number.NEGATIVE_INFINITY
 
-  constructor(ring: Ring, protocol: Protocol, system: MapSystem) {
+  constructor(ring: Ring, protocol: Protocol, system: MapSystem, loneSlots: Slots) {
     this.#ring = ring
     this.#system = system
-    this.#reads = new Batches(ring, protocol.read, system, { isRead: true, key: (key) => key })
-    this.#intents = new Batches(ring, protocol.prepare, system, { isRead: true, key: (intent) => intent[0] })
-    this.#merges = new Batches(ring, protocol.merge, system, {
+    this.#reads = new Batches(ring, protocol.read, system, loneSlots, { isRead: true, key: (key) => key })
+    this.#fetches = new Batches(ring, protocol.fetch, system, loneSlots, { isRead: true, key: (key) => key })
+    this.#intents = new Batches(ring, protocol.prepare, system, loneSlots, { isRead: true, key: (intent) => intent[0] })
+    this.#merges = new Batches(ring, protocol.merge, system, loneSlots, {
       key: ({ key }) => key,
       size: ({ value }) => value?.length ?? 0,
     })
@@ -137,8 +140,10 @@ export class Register {
   async #find(key: string, signal: AbortSignal | undefined): Promise<Found> {
     const startMs = this.#system.now()
     let responses = await this.#reads.send(key)
-    if (responses.some(isOmitted)) responses = await this.#reads.sendAlone(key, startMs + CALL_MS)
-    const entries = responses.map(({ answer, index }) => answer.states[index]! && entryOf(key, answer.states[index]))
+    if (responses.some(isOmitted)) responses = await this.#fetches.sendAlone(key, startMs + CALL_MS)
+    const entries = responses.map(({ answer, index }) =>
+      answer.states[index] ? entryOf(key, answer.states[index]) : null,
+    )
     const entry = entries.reduce((newest, each) => (isNewer(each, newest) ? each : newest))
     const isAgreed = entries.every((each) => !isNewer(entry, each))
     const known = this.timeOf(responses)
@@ -185,9 +190,7 @@ export class Register {
     } catch (error) {
       if (entry.value !== null) doubtful.add(entry.key)
       if (doubtful.size > MAX_DOUBTFUL_KEYS) doubtful.delete(doubtful.values().next().value!)
-      // Concurrent writes have all found the same free space.
-      const full = fullInstanceOf(error)
-      throw full === undefined ? error : this.#fullError(full, 'was filled by concurrent writes', { cause: error })
+      throw error
     }
   }
 
@@ -216,7 +219,11 @@ export class Register {
     } catch (error) {
       if (fullInstanceOf(error) === undefined) throw error
       // Another entry of the batch may be the one that does not fit.
-      await this.#merges.sendAlone(entry, untilMs)
+      await this.#merges.sendAlone(entry, untilMs).catch((cause: unknown) => {
+        // Concurrent writes have all found the same free space.
+        const full = fullInstanceOf(cause)
+        throw full === undefined ? cause : this.#fullError(full, 'was filled by concurrent writes', { cause })
+      })
     }
   }
 }

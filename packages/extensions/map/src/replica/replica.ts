@@ -1,17 +1,9 @@
 /** One member's part of a map: its responses to calls, and its hooks for the ring. */
 import type { Handover, KeyRanges } from '@hearsay/ring'
 import { pause } from '@hearsay/runtime/internal'
-import { type Entry, isNewer, type Lifetime, type State, sizeOf } from '../entry.ts'
+import { type Entry, isNewer, type Lifetime, sizeOf } from '../entry.ts'
 import { MapError } from '../errors.ts'
-import {
-  BATCH_BYTES,
-  type Clocks,
-  EXPIRY_GRACE_MS,
-  type Intent,
-  type Item,
-  type Prepared,
-  type Read,
-} from '../protocol.ts'
+import { type Clocks, EXPIRY_GRACE_MS, type Intent, type Item, type Prepared, type Read } from '../protocol.ts'
 import { PAGE_ROWS, sizeOfStored, type Table } from '../storage/table.ts'
 import type { MapSystem } from '../system.ts'
 
@@ -47,14 +39,9 @@ export class Replica {
   }
 
   /** A caller counts the response as a stored copy, so it waits until the entry is one. */
-  read(keys: readonly string[]): Promise<Read> | Read {
+  read(keys: readonly string[], maxValueBytes: number = Number.POSITIVE_INFINITY): Promise<Read> | Read {
     const { table } = this
-    const states: (State | null)[] = []
-    for (let bytes = 0; states.length < keys.length && bytes < BATCH_BYTES;) {
-      const state = table.stateOf(keys[states.length]!)
-      states.push(state)
-      bytes += state?.[4]?.length ?? 0
-    }
+    const states = keys.map((key) => table.stateOf(key, maxValueBytes))
     const response = { counter: table.counter, wallMs: this.#system.wallNow(), states }
     return table.committed?.then(() => response) ?? response // mutant: map-read-is-durable
   }
@@ -63,14 +50,22 @@ export class Replica {
     const { table, maxBytes } = this
     const { bytes } = table.totals
     const freePages = 2 * bytes < maxBytes ? maxBytes : PAGES_FACTOR * maxBytes + SPARE_PAGE_BYTES - table.pageBytes
-    const freeBytes = Math.min(maxBytes - bytes, freePages)
-    const full: number[] = []
-    for (const [at, [key, valueBytes]] of intents.entries()) {
-      const size = sizeOf(key, valueBytes)
-      if (size > freeBytes && sizeOfStored(key, table.find(key)) < Math.min(size, size - freeBytes)) full.push(at)
-    }
+    const full = this.#excessOf(intents, Math.min(maxBytes - bytes, freePages))
     const counter = table.counter // mutant: map-counter-outlasts-markers
     return { counter, wallMs: this.#system.wallNow(), full, maxBytes }
+  }
+
+  /** Returns the indexes of the values that do not fit after those before them. One that does not grow always fits. */
+  #excessOf(intents: readonly Intent[], freeBytes: number): number[] {
+    const sizes = intents.map(([key, valueBytes]) => sizeOf(key, valueBytes))
+    if (sizes.reduce((sum, size) => sum + size, 0) <= freeBytes) return []
+    let leftBytes = freeBytes
+    return intents.flatMap(([key], at) => {
+      const growth = Math.max(0, sizes[at]! - sizeOfStored(key, this.table.find(key)))
+      if (growth > 0 && growth > leftBytes) return at
+      leftBytes -= growth
+      return []
+    })
   }
 
   inspect(entries: readonly Lifetime[]): Clocks & { extended: number[] } {

@@ -50,7 +50,7 @@ const deleteWhere = (condition: string): string =>
    RETURNING ${SIZE}, value IS NULL`
 
 const SQL = {
-  state: `SELECT ${LIFETIME}, value FROM entries WHERE ${ROW}`,
+  state: `SELECT ${LIFETIME}, iif(length(value) > ?, 0, value) FROM entries WHERE ${ROW}`,
   stored: `SELECT ${LIFETIME}, length(value), rowid FROM entries WHERE ${ROW}`,
   deadline: `SELECT deadline_ms FROM entries WHERE ${VERSION} AND value IS NOT NULL`,
   insert: `INSERT INTO entries (${LIFETIME}, value, due_ms, hash, key) VALUES (?, ?, ?, ?, ?, ?, ?, ?)`,
@@ -117,8 +117,10 @@ export class Table {
     return this.#row<[number]>('pages')![0]
   }
 
-  stateOf(key: string): State | null {
-    return (this.#sql.state.get(fnv1a32(key), key) as State | undefined) ?? null
+  /** Returns false, without reading the value, if that has more than `maxValueBytes`. */
+  stateOf(key: string, maxValueBytes: number): State | null | false {
+    const row = this.#sql.state.get(maxValueBytes, fnv1a32(key), key) as readonly unknown[] | undefined
+    return row === undefined ? null : row[4] !== 0 && (row as State)
   }
 
   find(key: string): Stored | null {
