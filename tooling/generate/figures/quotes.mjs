@@ -14,9 +14,16 @@ function source(page, section) {
 const YJS = 'Yjs 13.6.33'
 const ENCRYPTED_WRITE = 'register with encryptionKeys: CPU of a write and its remote merge'
 const PUBLISH = 'CPU to publish one object at a time to 3 subscribers'
+const REDIS_READS = 'Redis, pipelined `GET`'
+const REDIS_WRITES = 'Redis, one `WAIT 1` for many'
 
 /** The text of a peer's figure, by the name in the column "beside". `%` stands for the figure. */
-const peerTexts = { [`${YJS}, unencrypted`]: 'unencrypted Yjs %', 'NATS, TLS': 'NATS with TLS %' }
+const peerTexts = {
+  [`${YJS}, unencrypted`]: 'unencrypted Yjs %',
+  'NATS, TLS': 'NATS with TLS %',
+  [REDIS_READS]: 'Redis %',
+  [REDIS_WRITES]: 'Redis with two replicas %',
+}
 
 /** @type {(page: string) => (what: string, ...peers: string[]) => string[]} */
 const besidePeers =
@@ -41,6 +48,7 @@ const bySize = (column, phase) =>
 
 const cost = besidePeers('cost')
 const messages = besidePeers('messaging-speed')
+const map = besidePeers('map-speed')
 
 /** @type {(section: string) => (what: string, prefix?: string) => string[]} */
 const besideDskit =
@@ -72,6 +80,9 @@ export const quotes = {
     'Memory per process': registrations('RSS per process', 'dskit '),
     'CPU time to write a value and merge it on another member': cost(ENCRYPTED_WRITE, `${YJS}, unencrypted`),
     'CPU time of a single publish to 3 subscribers': messages(`${PUBLISH}, with encryptionKeys`, 'NATS, TLS'),
+    'Reads of a replicated map, 64 in flight': map('`get`, 64 in flight', REDIS_READS),
+    'Writes of a replicated map, 64 in flight': map('`set`, 64 in flight', REDIS_WRITES),
+    'Requests to three Express replicas with sessions': map('Express, requests that read a session', 'connect-redis'),
   },
   'docs/performance.md': {
     'Sent in 15 idle seconds, kB': bySize('sent, kB', 'idle'),
