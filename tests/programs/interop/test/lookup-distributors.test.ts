@@ -47,7 +47,7 @@ function ingesters() {
       addr: `127.0.0.1:${9000 + index}`,
       zone: `zone-${index % 3}`,
       state: 'ACTIVE',
-      timestamp: nowS + 1800,
+      timestamp: nowS + 540,
     }
     return [`ingester-${index}`, { ...entry, tokens: tokens.sort((a, b) => a - b), ...special[index] }]
   })

@@ -33,13 +33,13 @@ beforeAll(async () => {
     await go.register(RING, `ingester-${index}`, tokens, {
       addr: `127.0.0.1:${9000 + index}`,
       zone: `zone-${index % 3}`,
-      heartbeatAge: -1800,
+      heartbeatAge: -540,
     })
   }
   for (const [index, id] of ['a', 'b', 'c'].entries())
     await go.register('sick', id, [(index + 1) * 1000], {
       addr: `127.0.0.1:${9000 + index}`,
-      heartbeatAge: id === 'c' ? 600 : -1800,
+      heartbeatAge: id === 'c' ? 600 : -540,
     })
   await go.watch(RING)
   const node = await createNode({ profile: 'mimir', bindAddress: '127.0.0.1', bindPort: 0, join: [go.address] })
