@@ -42,7 +42,7 @@ export const parts = [
   realTime('sharding-speed', 'bench --sharding --write'),
   realTime('handover', 'bench --handover --write'),
   realTime('map', 'bench --map --write'),
-  realTime('map-speed', 'bench --map-speed --write'),
+  realTime('map-speed', 'bench --map-speed --write', { isQuoted: true }),
   realTime('quorum', 'bench --quorum --write'),
   realTime('heap', 'bench --heap --write', { clock: 'simulated' }),
   realTime('streams', 'bench --streams --write'),

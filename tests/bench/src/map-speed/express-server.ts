@@ -11,8 +11,8 @@ import { startNode } from '../quorum/store.ts'
 
 declare module 'express-session' {
   interface SessionData {
-    user: string
-    views: number
+    user?: unknown
+    views?: number
   }
 }
 
