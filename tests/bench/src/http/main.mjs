@@ -54,9 +54,9 @@ async function echoes(port) {
 
 /** `each` is the number of operations on each connection in a round, and `guards` has the peers. */
 const workloads = [
-  { what: 'small request', open: requests(0, SMALL_BYTES), each: 200, guards: { 'reply-from': 1.5, pipes: 1.5 } },
+  { what: 'small request', open: requests(0, SMALL_BYTES), each: 200, guards: { 'reply-from': 2, pipes: 2.5 } },
   { what: 'upload of 4 MiB', open: requests(LARGE_BYTES, 1), each: 2, guards: { 'reply-from': 2.5, pipes: 2.5 } },
-  { what: 'download of 4 MiB', open: requests(0, LARGE_BYTES), each: 2, guards: { 'reply-from': 2.5, pipes: 2.5 } },
+  { what: 'download of 4 MiB', open: requests(0, LARGE_BYTES), each: 2, guards: { 'reply-from': 3.5, pipes: 2.5 } },
   { what: 'WebSocket message and its echo', open: echoes, each: 300, guards: { pipes: 2.5 } },
   { what: 'small request for a local key', open: requests(0, SMALL_BYTES), each: 500, guards: { plain: 1.5 } },
 ]

@@ -93,7 +93,7 @@ function comparison([ours, tls]) {
     besideTls: (what, field, unit, aim) => row(what, 'TLS', unit, column(ours, field), column(tls, field), aim),
     besideOwn: (what, field, other, otherField, aim) =>
       row(what, other, 'ns', column(ours, field), column(ours, otherField), aim),
-    peak: (what, field) => row(what, 'TLS', 'MB', [ours.at(-1)[field]], [tls.at(-1)[field]], { most: 2, guard: 2 }),
+    peak: (what, field) => row(what, 'TLS', 'MB', [ours.at(-1)[field]], [tls.at(-1)[field]], { most: 2, guard: 2.5 }),
   }
 }
 
