@@ -127,7 +127,8 @@ class Mover {
     for (let { layout } = link; layout; { layout } = link) {
       const isOwn = layout.move?.run === this.move.run
       const isCommitted = layout.stamp === this.#commit?.stamp && layout.epoch === this.#commit.epoch
-      if (isCommitted || (!isOwn && !isNeeded(layout))) return this.#finish()
+      // Once its last instance is removed, a ring has no voter for any step, and has to be founded anew.
+      if (isCommitted || layout.seats.length === 0 || (!isOwn && !isNeeded(layout))) return this.#finish()
       this.#assertMayGoOn()
       try {
         if (isOwn) await this.#carryOut(layout)

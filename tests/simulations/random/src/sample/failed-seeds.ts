@@ -272,4 +272,9 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [720479937],
     reason: "invariant: no-slow-call ignored that a joiner's request waits for the next owner's verdict",
   })),
+  {
+    command: 'map --seed SEED',
+    seeds: [1959],
+    reason: "a join that had removed the ring's only instance repeated its vote for ever, without yielding",
+  },
 ]
