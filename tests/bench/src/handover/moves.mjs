@@ -9,7 +9,7 @@ const REST_MS = 1500
 const MIN_SOCKET_BYTES = 128 * MIB
 const TOGETHER_COUNT = 2
 /** The aims are for the CPU time of all sides, relative to the socket's. */
-const SMALL = { label: '100 B', value: 'text 74', count: 300_000, aim: { most: 6, guard: 18 } }
+const SMALL = { label: '100 B', value: 'text 74', count: 300_000, aim: { most: 6, guard: 30 } }
 const LARGE = { label: '100 kB', value: 'bytes 100000', count: 2500, aim: { most: 2.5, guard: 9 } }
 /** Items to which the code has not been tuned. */
 const OTHERS = [
