@@ -1,13 +1,12 @@
 /** The connection on which the owner's server receives one forwarded request. It stands for the client's socket. */
 import { X509Certificate } from 'node:crypto'
 import type { ServerResponse } from 'node:http'
-import { Duplex } from 'node:stream'
+import { SocketDuplex } from '@hearsay/messaging/internal'
 import { backgroundClock } from '@hearsay/runtime/internal'
 import type { ClientTls, Opening } from './opening.ts'
 
 /** The most that is copied into one frame, so that a large write is not held twice. */
 const MAX_DATA_BYTES = 128 * 1024
-const HIGH_WATER_BYTES = 64 * 1024
 
 /** Receives what the server and the application do with the socket. */
 export interface SocketPeer {
@@ -30,14 +29,13 @@ const nobody: SocketPeer = {
 }
 const ignore = (): void => {}
 
-export class ForwardedSocket extends Duplex {
+export class ForwardedSocket extends SocketDuplex {
   readonly remoteAddress: string | undefined
   readonly remotePort: number | undefined
   readonly remoteFamily: string | undefined
   readonly localAddress: string | undefined
   readonly localPort: number | undefined
   readonly localFamily: string | undefined
-  timeout: number | undefined
   bytesRead = 0
   bytesWritten = 0
   readonly #opening: Opening
@@ -45,11 +43,9 @@ export class ForwardedSocket extends Duplex {
   #state: 'new' | 'request' | 'tunnel' = 'new'
   #writing: { readonly pieces: Uint8Array[]; readonly done: (error?: Error) => void } | undefined
   #isReset = false
-  #activeAt = 0
-  #disarm: (() => void) | undefined
 
   constructor(opening: Opening, peer: SocketPeer) {
-    super({ allowHalfOpen: true, highWaterMark: HIGH_WATER_BYTES })
+    super(backgroundClock)
     const { client } = opening
     this.#opening = opening
     this.#peer = peer
@@ -79,7 +75,7 @@ export class ForwardedSocket extends Duplex {
   /** Returns false if further data has to wait for {@link SocketPeer.wantsData}. */
   receive(data: Buffer): boolean {
     this.bytesRead += data.length
-    this.#markActive()
+    this.markActive()
     return this.destroyed || this.push(data)
   }
 
@@ -101,7 +97,7 @@ export class ForwardedSocket extends Duplex {
     const writing = this.#writing
     if (!writing) return
     const { pieces } = writing
-    this.#markActive()
+    this.markActive()
     while (pieces.length > 0) {
       const batch: Uint8Array[] = []
       let free = MAX_DATA_BYTES
@@ -137,7 +133,7 @@ export class ForwardedSocket extends Duplex {
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
     const writing = this.#writing
     this.#writing = undefined
-    this.#disarm?.()
+    this.stopIdleTimer()
     this.#peer.destroyed(this.#isReset)
     writing?.done(error ?? new Error('the connection was closed before the data was sent'))
     done(error)
@@ -152,54 +148,9 @@ export class ForwardedSocket extends Duplex {
     return { address: this.localAddress, family: this.localFamily, port: this.localPort }
   }
 
-  setTimeout(timeoutMs: number, listener?: () => void): this {
-    if (this.destroyed) return this
-    this.timeout = timeoutMs
-    this.#disarm?.()
-    this.#disarm = undefined
-    this.#markActive()
-    if (listener && timeoutMs === 0) this.off('timeout', listener)
-    else if (listener) this.once('timeout', listener)
-    return this
-  }
-
-  destroySoon(): void {
-    this.end(() => this.destroy())
-  }
-
   resetAndDestroy(): this {
     this.#isReset = true
     return this.destroy()
-  }
-
-  /* The client's real socket keeps the settings of the entry's server. */
-
-  setNoDelay(): this {
-    return this
-  }
-
-  setKeepAlive(): this {
-    return this
-  }
-
-  ref(): this {
-    return this
-  }
-
-  unref(): this {
-    return this
-  }
-
-  #markActive(): void {
-    if (!this.timeout || this.destroyed) return
-    this.#activeAt = backgroundClock.now()
-    this.#disarm ??= backgroundClock.arm(this.timeout, () => this.#checkIdle())
-  }
-
-  #checkIdle(): void {
-    const leftMs = this.#activeAt + this.timeout! - backgroundClock.now()
-    this.#disarm = leftMs > 0 ? backgroundClock.arm(leftMs, () => this.#checkIdle()) : undefined
-    if (!this.#disarm) this.emit('timeout')
   }
 }
 
