@@ -42,6 +42,8 @@ export type AdminKv = Pick<
   /** @internal */
   readonly keysAfter: KvStore['keysAfter']
   /** @internal */
+  readonly futureEntries: KvStore['futureEntries']
+  /** @internal */
   readonly info: KvStore['info']
   /** @internal */
   readonly idle: KvStore['idle']

@@ -1,6 +1,7 @@
 // Tests that the overview's ring shares match `ring.owner` on a real node.
 import { register } from '@hearsay/kv'
 import { createNode, memoryNetwork, type RingOptions, ringDesc } from '@hearsay/node'
+import { Cluster } from '@hearsay/test-kit/simulation/cluster.ts'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { Changes } from '../src/overview/changes.ts'
 import { ringFacts, ringFindings } from '../src/overview/ring-findings.ts'
@@ -55,6 +56,22 @@ it.each([
 ])('the overview rates the crashed instances of %s', async (_, options, versions, ageS, severity) => {
   const { node } = await survivor('workers', options, versions, ageS)
   expect(ringFindings(node, ringFacts(node)).at(-1)).toMatchObject({ code: 'INSTANCES_UNHEALTHY', severity })
+})
+
+it('the overview reports the clock of an instance whose entry the node has rejected, for as long as that arrives', async () => {
+  const cluster = new Cluster()
+  const first = await cluster.start('a')
+  const { node } = first
+  await cluster.finish(node.ring('workers').join({ tokens: 1 }))
+  cluster.hosts.named('b').jumpClock(2 * 3_600_000)
+  const ahead = await cluster.start('b', first)
+  await cluster.finish(ahead.node.ring('workers').join({ tokens: 1 }))
+  const clocks = () => ringFindings(node, ringFacts(node)).filter(({ code }) => code === 'CLOCK_AHEAD')
+  await cluster.wait(200_000)
+  expect(clocks()).toMatchObject([{ summary: expect.stringContaining('of b in workers') }])
+  ahead.process.crash()
+  await cluster.wait(100_000)
+  expect(clocks()).toEqual([])
 })
 
 it('the overview accepts slow heartbeats even if the clock advances while it evaluates them', async () => {

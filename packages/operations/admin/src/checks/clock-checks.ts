@@ -1,8 +1,7 @@
 /** Detects hosts whose clocks are ahead, from the timestamps of their heartbeats. */
-import type { InstanceView } from '@hearsay/ring'
 import { duration, names } from '../text.ts'
 import { isIngesterRing } from './components.ts'
-import type { MemberFacts, RingFacts } from './facts.ts'
+import type { Heartbeat, MemberFacts, RingFacts } from './facts.ts'
 import { byUrgency, type Finding, limited } from './findings.ts'
 import { memberFinder } from './member-finder.ts'
 
@@ -20,7 +19,8 @@ export function checkClocks(rings: readonly RingFacts[]): readonly Finding[] {
   const ingesterRings = rings.filter(({ key }) => isIngesterRing(key))
   const ahead = new Map(
     [...new Set([...ingesterRings, ...rings])].flatMap((ring) => {
-      const instances = ring.view.instances.filter((instance) => leadOf(ring, instance) > CLOCK_TOLERANCE_MS)
+      const latest = new Map([...ring.view.instances, ...(ring.rejected ?? [])].map((each) => [each.id, each]))
+      const instances = [...latest.values()].filter((instance) => leadOf(ring, instance) > CLOCK_TOLERANCE_MS)
       return instances.length === 0 ? [] : [[clockAhead(ring, instances, ingesterRings), instances] as const]
     }),
   )
@@ -32,7 +32,7 @@ export function checkClocks(rings: readonly RingFacts[]): readonly Finding[] {
   })
 }
 
-const leadOf = ({ view }: RingFacts, { heartbeatAtMs }: InstanceView): number => heartbeatAtMs - view.wallNow
+const leadOf = ({ view }: RingFacts, { heartbeatAtMs }: Heartbeat): number => heartbeatAtMs - view.wallNow
 
 /**
  * Whether the stale heartbeats of a ring are best explained by this machine's clock: all instances with a live member
@@ -55,7 +55,7 @@ export function isOwnClockSuspect(
   )
 }
 
-function clockAhead(ring: RingFacts, ahead: readonly InstanceView[], ingesterRings: readonly RingFacts[]): Finding {
+function clockAhead(ring: RingFacts, ahead: readonly Heartbeat[], ingesterRings: readonly RingFacts[]): Finding {
   const clockMs = ahead.reduce((latest, { heartbeatAtMs }) => Math.max(latest, heartbeatAtMs), 0)
   // Include the ingester rings, because a distributor evaluates their heartbeats against its own clock without being in
   // them.
@@ -72,11 +72,15 @@ function clockAhead(ring: RingFacts, ahead: readonly InstanceView[], ingesterRin
     ring: ring.key,
     summary: `The heartbeat of ${names(ahead.map(({ id }) => id))} in ${ring.key} is dated in the future`,
     details: [
-      ...limited(ahead.map((each) => `${each.id} at ${each.address} is ${duration(leadOf(ring, each))} ahead`)),
+      ...limited(
+        ahead.map(
+          (each) => `${each.id}${each.address ? ` at ${each.address}` : ''} is ${duration(leadOf(ring, each))} ahead`,
+        ),
+      ),
       ...(effect ?? []),
     ],
     remedy:
-      !misjudged && ahead.length === ring.view.instances.length
+      !misjudged && ring.view.instances.every(({ id }) => ahead.some((each) => each.id === id))
         ? 'Every instance is ahead, so check the clock of this machine first, and then theirs.'
         : 'Synchronize the clocks of these hosts. Until that time is reached, dskit ignores updates to these entries and cannot detect a crash.',
   }

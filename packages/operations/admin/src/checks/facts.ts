@@ -46,8 +46,16 @@ export interface RingFacts {
   readonly partitionRing?: PartitionRingFacts | undefined
   /** Whether the configuration sends writes only to partitions, or `undefined` if it does not specify this. */
   readonly ingestStorage?: boolean | undefined
+  /** The entries that `view` lacks, or has in an older version, because a node has rejected their timestamps. */
+  readonly rejected?: readonly Heartbeat[] | undefined
   /** The status of the moves of a ring with `handover`, if a member has reported it. */
   readonly moves?: MoveStatus | undefined
+}
+
+export interface Heartbeat {
+  readonly id: string
+  readonly address?: string
+  readonly heartbeatAtMs: number
 }
 
 export interface PartitionRingFacts {

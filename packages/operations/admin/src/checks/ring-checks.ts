@@ -336,6 +336,8 @@ function checkZones(ring: RingFacts): Finding[] {
   const { key, view, role, removedFromZones } = ring
   const { zoneAwareness, replicationFactor = 0 } = ring.configured
   if (zoneAwareness === false || role === 'auxiliary' || view.zones.every((zone) => zone === '')) return []
+  // The zone of a rejected entry is unknown, and its clock is reported.
+  if (ring.rejected?.length) return []
   const sizes = [...Map.groupBy(view.instances, ({ zone }) => zone)].map(([zone, { length }]) => ({ zone, length }))
   // An instance that unregisters on shutdown is missing from its zone for the time of a restart.
   const restarting = (zone: string): number => removedFromZones.filter((each) => each === zone).length

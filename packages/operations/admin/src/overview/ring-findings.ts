@@ -16,8 +16,12 @@ const MAX_SHOWN_FINDINGS = 16
 export type FindingJson = Pick<Finding, 'code' | 'severity' | 'ring' | 'summary' | 'remedy'>
 
 /** Evaluates the rings that the overview checks. */
-export const ringFacts = (node: AdminNode, distributors?: DistributorSettings): readonly RingFacts[] =>
-  [...node.rings()].sort().slice(0, MAX_CHECKED_RINGS).map(ringEvaluator(node, distributors))
+export function ringFacts(node: AdminNode, distributors?: DistributorSettings): readonly RingFacts[] {
+  const rejectedOf = (key: string): RingFacts['rejected'] =>
+    node.kv.futureEntries(key).map(({ name, timestampMs }) => ({ id: name, heartbeatAtMs: timestampMs }))
+  const rings = [...node.rings()].sort().slice(0, MAX_CHECKED_RINGS).map(ringEvaluator(node, distributors))
+  return rings.map((ring) => ({ ...ring, rejected: rejectedOf(ring.key) }))
+}
 
 /** Reports rings that may be outdated. This precedes the other findings, because it puts them in doubt. */
 function checkRemembered(node: AdminNode, rings: readonly RingFacts[]): readonly Finding[] {
