@@ -1,6 +1,9 @@
 /** A member of an encrypted cluster: an instance of a replicated store in memory, or its caller. */
 import { randomBytes } from 'node:crypto'
+import { ByteWriter } from '@hearsay/encoding'
+import { appendData, decodeDataRange } from '@hearsay/encoding/plain-data'
 import { createNode, defineRequest, defineRing, type Handover } from '@hearsay/node'
+import { KeyRanges } from '@hearsay/ring'
 import { answerLines } from '../processes/lines.ts'
 import { cpuMs } from '../processes/machine.ts'
 import { callCommands } from './calls.ts'
@@ -69,6 +72,19 @@ answerLines({
     isDiscarding = mode === 'discard'
     await ring.join({ keepOnLeave: false, handover })
     return JSON.stringify({ bytes: ring.moveMetrics()!.bytesReceived - before, elapsedMs: performance.now() - startMs })
+  },
+  /** Does what no transport can save: reads, encodes and decodes every item. Responds like `join`. */
+  transcode() {
+    const [out, startMs] = [new ByteWriter(), performance.now()]
+    const invalid = (message: string): Error => new Error(message)
+    let bytes = 0
+    for (const item of handover.read(KeyRanges.all) as Iterable<Item>) {
+      out.seek(0)
+      appendData(out, item, 'an item', invalid)
+      decodeDataRange(out.claim(0), 0, out.size, invalid)
+      bytes += out.size
+    }
+    return JSON.stringify({ bytes, elapsedMs: performance.now() - startMs })
   },
   /** Leaves without handing anything back. */
   async leave() {

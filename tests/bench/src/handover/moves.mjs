@@ -51,7 +51,7 @@ const sum = (numbers) => numbers.reduce((total, each) => total + Number(each), 0
 
 /** Asks the receivers for a transfer. Resolves with its MiB/s, and the CPU time of all sides per MiB in nanoseconds. */
 async function transfer(sender, receivers, line) {
-  const cpuMs = async () => sum(await Promise.all([sender, ...receivers].map((side) => side.ask('cpu'))))
+  const cpuMs = async () => sum(await Promise.all([...new Set([sender, ...receivers])].map((side) => side.ask('cpu'))))
   const beforeMs = await cpuMs()
   const results = await Promise.all(receivers.map(async (receiver) => JSON.parse(await receiver.ask(line))))
   const mebibytes = sum(results.map(({ bytes }) => bytes)) / MIB
@@ -71,13 +71,17 @@ async function joinBesideSocket(start, { label, value, count, aim }, rounds, rec
     const theirs = await transfer(server, [client], `receive ${port}`)
     const ours = await transfer(sender, receivers, 'join discard')
     await Promise.all(receivers.map((receiver) => receiver.ask('leave')))
-    return { theirs, ours }
+    return { theirs, ours, floor: await transfer(sender, [sender], 'transcode') }
   })
-  const of = (figure) => pairs.map(({ theirs, ours }) => ({ theirs: theirs[figure], ours: ours[figure] }))
+  const of = (figure, side = 'ours') => pairs.map((pair) => ({ theirs: pair.theirs[figure], ours: pair[side][figure] }))
   const [move, other] = [receiverCount === 1 ? 'move' : `move to ${receiverCount} instances`, 'TLS socket']
   return [
     rowOf({ what: `${move}, items of ${label}`, other, unit: 'MiB/s' }, of('rate')),
     rowOf({ what: `CPU per MiB of a ${move}, items of ${label}`, other, unit: 'ns', aim }, of('cpuNs')),
+    rowOf(
+      { what: `CPU per MiB to read, encode and decode items of ${label}`, other, unit: 'ns' },
+      of('cpuNs', 'floor'),
+    ),
   ]
 }
 
