@@ -17,11 +17,15 @@ export interface InstanceEdit {
 export function editsBetween(before: RingDesc, names: readonly string[], ring: RingDesc): InstanceEdit[] {
   const edits: InstanceEdit[] = []
   let count = names.length
+  let next = 0
   const add = (name: string, entry: InstanceDesc | undefined, former: InstanceDesc | undefined): void => {
     if (entry?.isTombstone) entry = undefined
     if (former?.isTombstone) former = undefined
     if (entry === former) return
-    edits.push({ name, position: insertionPoint(names, name), entry, former })
+    // After a full-state exchange, nearly every entry has a new heartbeat.
+    const position = names[next] === name ? next : insertionPoint(names, name)
+    next = position + 1
+    edits.push({ name, position, entry, former })
     count += Number(former === undefined) - Number(entry === undefined)
   }
   ring.forEachUnlike(before, add)
