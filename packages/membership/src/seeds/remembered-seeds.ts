@@ -98,7 +98,9 @@ export class RememberedSeeds {
     void resolve(seed).then(({ addresses }) => {
       row.isLookingUp = false
       if (addresses.length === 0) counters.seedLookupFailures++
-      this.resolved(seed, addresses)
+      // Each notification checks the addresses of all seeds, so those that have not changed share that of the last.
+      const isSame = String(addresses) === String(row.addresses)
+      if (!isSame || !this.#rows.values().some(({ isLookingUp }) => isLookingUp)) this.resolved(seed, addresses)
     })
   }
 
