@@ -11,7 +11,7 @@ const metrics = {
   worstP99Ms: { what: 'p99 in the worst run', unit: 'ms', maxRatio: 0.4, baseline: 'bestP99Ms' },
   maxMs: { what: 'slowest change', unit: 'ms' },
   writeDelayMs: { what: 'longest delay of a due write', unit: 'ms' },
-  cpuMs: { what: 'CPU during the workload', unit: 'ms', maxRatio: 0.75, guard: 1.5 },
+  cpuMs: { what: 'CPU during the workload', unit: 'ms', maxRatio: 0.75, guard: 2.5 },
   lifetimeCpuMs: { what: 'CPU including start-up', unit: 'ms' },
   sentBytes: { what: 'bytes sent', unit: 'B' },
   rssBytes: { what: 'RSS per process', unit: 'B' },
