@@ -163,6 +163,8 @@ it('marks the copies that miss writes during a partition, until they have caught
   await behind().toContain('dan')
   await textOf('#store-trouble').toMatch(/dan may lack writes\. Heal the network/)
   expect(await page.locator('#store-keys .behind[title=ada]').count()).toBe(0)
+  // After a partition that nobody has detected, there is no merge to log.
+  await textOf('#events').toContain('each side has declared the other dead')
   await press('Heal the network')
   await behind().toEqual([])
   await textOf('#events').toContain('the cluster has merged again')
