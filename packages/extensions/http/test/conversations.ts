@@ -81,6 +81,8 @@ export async function converse(
   { messages, last, ending }: Conversation,
 ): Promise<void> {
   for (const [id, each] of messages.entries()) {
+    // While a response waits for its turn, Node.js puts its head before its 100 Continue if the body begins with a buffer.
+    if (each.manner === 'expects' && each.reply !== 'text') await awaitResponses(client, 4 + id)
     // Node.js drops what arrives together with the end of an offer, which an early reply would allow.
     const offers = each.manner === 'offers' && !listeners.upgrade && each.reply !== 'early'
     client.send(headOf(each, id, each.manner === 'expects' ? 'Expect: 100-continue\r\n' : offers ? OFFER : ''))
@@ -88,11 +90,16 @@ export async function converse(
     if (each.manner !== 'pipelines') await client.sees(`<${id}>`)
   }
   // The ending must not overtake an earlier response.
-  client.send('GET /rooms/a?id=8 HTTP/1.1\r\nHost: test\r\n\r\n')
-  await client.sees('<8>')
-  await soon(() => expect(client.received.slice(-4)).toBe('text'))
+  await awaitResponses(client, 8)
   await end(client, app, listeners, last, ending)
   await client.closed
+}
+
+/** Resolves when all earlier responses have arrived, by making one more request. */
+async function awaitResponses(client: RawClient, id: number): Promise<void> {
+  client.send(`GET /rooms/a?id=${id} HTTP/1.1\r\nHost: test\r\n\r\n`)
+  await client.sees(`<${id}>`)
+  await soon(() => expect(client.received.slice(-4)).toBe('text'))
 }
 
 async function end(client: RawClient, app: ObservedApp, listeners: Listeners, last: Message, ending: string) {
