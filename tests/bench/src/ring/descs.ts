@@ -135,6 +135,7 @@ function rows(): Row[] {
     {
       what: 'compared, heartbeats differ',
       target: 0.5,
+      guard: 3,
       operation: 'ring-compare',
       run: ({ ring, merged }) => {
         if (known?.ring !== ring) known = { ring, topology: topologyOf(ring) }
