@@ -109,14 +109,18 @@ describe('a store in a cluster', () => {
         await: (pick) => attempt(member.store.whenPropagated(choose(keys, pick))),
         cut: (pick) => member.sidecar.stop(choose(['refused', 'dropped'] as const, pick), pick % 3 > 0),
         heal: () => member.sidecar.start(),
-        save: () => snapshots.push(member.store.snapshot()),
+        save: () => snapshots.push(member.store.snapshot({ local: true })),
         leave: () => attempt(member.replication.leave()),
         restart: async (pick) => {
           member.process.crash()
           const index = members.indexOf(member)
-          member = await cluster.start(`m${snapshots.push(member.store.snapshot()) + 2}`, choose(members, index + 1), {
-            store,
-          })
+          member = await cluster.start(
+            `m${snapshots.push(member.store.snapshot({ local: true })) + 2}`,
+            choose(members, index + 1),
+            {
+              store,
+            },
+          )
           member.store.restore(choose(snapshots, pick))
           members[index] = member
         },
