@@ -44,8 +44,12 @@ export const nativeSources = {
       ],
     },
   },
-  // Fewer garbage collections of short-lived messages, and no helper threads that compete with the other workers.
-  execArgv: ['--max-semi-space-size=32', '--single-threaded-gc'],
+  execArgv: [
+    `--import=${new URL('compile-cache.mjs', import.meta.url)}`,
+    // Fewer garbage collections of short-lived messages, and no helper threads that compete with the other workers.
+    '--max-semi-space-size=32',
+    '--single-threaded-gc',
+  ],
 }
 
 /** Default options for most suites. */
