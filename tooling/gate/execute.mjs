@@ -9,16 +9,20 @@ import { root } from '../bootstrap/checkout.mjs'
 
 /** Ends the hangs that Vitest's timeouts cannot: a blocked worker, an import, a global setup or a plain script. */
 const SILENCE_TIMEOUT_MS = 9 * 60_000
+/** A background suite makes no progress while real programs use both cores. */
+const BACKGROUND_SILENCE_TIMEOUT_MS = 30 * 60_000
 
 /**
  * Runs a shell command. Resolves with its status, its output, and the report of each Vitest process that it started.
  */
-export async function execute(command, { cwd = root, silenceTimeoutMs = SILENCE_TIMEOUT_MS } = {}) {
+export async function execute(command, { cwd = root, isBackground = false, silenceTimeoutMs } = {}) {
+  silenceTimeoutMs ??= isBackground ? BACKGROUND_SILENCE_TIMEOUT_MS : SILENCE_TIMEOUT_MS
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-gate-'))
   const plain = { CI: 'true', TURBO_TELEMETRY_DISABLED: '1', NO_COLOR: '1', FORCE_COLOR: '0' }
   const env = { ...process.env, ...plain, HEARSAY_GATE_REPORTS: folder }
   try {
-    const child = spawn(command, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'], shell: true })
+    const line = isBackground ? withLowestPriority(command) : command
+    const child = spawn(line, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'], shell: true })
     return {
       ...(await supervise(child, silenceTimeoutMs)),
       reports: readdirSync(folder).map((file) => JSON.parse(readFileSync(join(folder, file), 'utf8'))),
@@ -27,6 +31,9 @@ export async function execute(command, { cwd = root, silenceTimeoutMs = SILENCE_
     rmSync(folder, { recursive: true, force: true })
   }
 }
+
+/** The shell lowers its own priority, since it may start a program before `os.setPriority` could. */
+const withLowestPriority = (command) => (process.platform === 'win32' ? command : `renice 19 $$ >/dev/null; ${command}`)
 
 async function supervise(child, silenceTimeoutMs) {
   const streams = [child.stdout, child.stderr]

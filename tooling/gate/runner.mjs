@@ -94,7 +94,7 @@ export class SuiteRunner {
 
   async #attempt({ shown = LINES_SHOWN, run, lane }, heading, command) {
     const started = Date.now()
-    const { status, output, reports } = await execute(command, { cwd: this.#cwd })
+    const { status, output, reports } = await execute(command, { cwd: this.#cwd, isBackground: lane === 'background' })
     for (const file of reports.flatMap(({ files }) => files)) this.executedFiles.add(file)
     const { passed, failed } = countsOf(output, status)
     const seconds = Math.round((Date.now() - started) / 1000)

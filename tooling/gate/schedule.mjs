@@ -1,15 +1,17 @@
 // Decides which suites run at the same time.
 
 /**
- * The lanes in the order in which they run, each with its number of parallel suites on two cores. A lane starts when
- * the one before it has finished, because a real program that is starved of CPU time misses its deadlines.
+ * The lanes, each with its number of parallel suites on two cores. Those of one row run together. A row starts when the
+ * one before it has finished, because a real program that is starved of CPU time misses its deadlines.
  *
  * - `exclusive` suites need the whole machine. The first is the README's test command, which also installs.
  * - `cpu` suites compile, install or simulate, and saturate a core each.
  * - `realtime` suites run real programs. They wait much of the time, but each has several processes, which need about a
  *   core between them whenever they start or handle a burst.
+ * - `background` suites have the lowest priority, so they get only the CPU time that real programs leave. They must have
+ *   no time limit of their own, which rules out Vitest.
  */
-const LANES = { exclusive: 1, cpu: 2, realtime: 2 }
+const ROWS = [{ exclusive: 1 }, { cpu: 2 }, { realtime: 2, background: 1 }]
 
 /**
  * Runs every suite once. The suites of a lane start in the given order.
@@ -18,14 +20,13 @@ const LANES = { exclusive: 1, cpu: 2, realtime: 2 }
  * @param {(suite: import('./suites.mjs').Suite) => Promise<void>} run
  */
 export async function runInLanes(suites, run) {
-  const stray = suites.find(({ lane }) => !Object.hasOwn(LANES, lane))
+  const stray = suites.find(({ lane }) => !ROWS.some((row) => Object.hasOwn(row, lane)))
   if (stray) throw new Error(`the suite "${stray.name}" has the unknown lane "${stray.lane}"`)
-  for (const [lane, length] of Object.entries(LANES)) {
+  const runLane = ([lane, length]) => {
     const queue = suites.filter((suite) => suite.lane === lane)
-    await Promise.all(
-      Array.from({ length }, async () => {
-        while (queue.length > 0) await run(queue.shift())
-      }),
-    )
+    return Array.from({ length }, async () => {
+      while (queue.length > 0) await run(queue.shift())
+    })
   }
+  for (const row of ROWS) await Promise.all(Object.entries(row).flatMap(runLane))
 }

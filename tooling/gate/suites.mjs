@@ -7,7 +7,7 @@ import { randomInt } from 'node:crypto'
  * @typedef {object} Suite
  * @property {string} name
  * @property {string} run A shell command.
- * @property {'exclusive' | 'cpu' | 'realtime'} lane When it runs: see schedule.mjs.
+ * @property {'exclusive' | 'cpu' | 'realtime' | 'background'} lane When it runs: see schedule.mjs.
  * @property {boolean} [needsOnlyNode] Whether the stage `check` runs it.
  * @property {number} [shown] The number of output lines that are printed if it passes.
  */
@@ -16,6 +16,7 @@ import { randomInt } from 'node:crypto'
 const inLane = (lane, suites) => suites.map((suite) => ({ ...suite, lane }))
 const withOnlyNode = (suite) => ({ ...suite, needsOnlyNode: true })
 const inFull = (suite) => ({ ...suite, name: `${suite.name}, in full`, run: `HEARSAY_TEST_RUNS=full ${suite.run}` })
+const withWorkers = (count, suite) => ({ ...suite, run: `${suite.run} --maxWorkers=${count}` })
 const without = (suite, files) => ({
   ...suite,
   run: [suite.run, ...files.map((file) => `--exclude '**/${file}'`)].join(' '),
@@ -28,7 +29,7 @@ const buildPeers = (folder) =>
 
 // The gate runs a share of each of these suites, and the nightly stage runs them in full.
 const unit = { name: 'npm test', run: 'npm test', shown: 30 }
-const scenarios = { name: 'simulation tests', run: 'npm run test:simulations -- --maxWorkers=1' }
+const scenarios = { name: 'simulation tests', run: 'npm run test:simulations --' }
 const realtime = { name: 'real-time tests', run: 'npm run test:realtime' }
 const peers = { name: 'Go peers and servers', run: ['interop', 'databases'].map(buildPeers).join(' && ') }
 const oracles = { name: 'oracles in Go', run: 'npm run interop -- .sim. --maxWorkers=1' }
@@ -67,11 +68,10 @@ const releasedPrograms = { name: 'programs of releases', run: 'npm run test:rele
 const gate = [
   ...inLane('exclusive', [withOnlyNode(unit), peers, loadTests, storeFaults, dskitDeadlines]),
   ...inLane('cpu', [
-    withOnlyNode(scenarios),
-    withOnlyNode(simulate('sampled simulations', 'sample')),
+    // With one worker, it would outlast all other suites of the lane together.
+    withOnlyNode(withWorkers(2, scenarios)),
     { name: 'installing the packages', run: 'node tests/install/main.mjs install' },
     releasedData,
-    simulate('costs beside the release', 'routine --compare --seeds 2'),
     oracles,
     withOnlyNode({ name: 'types', run: 'npm run -s typecheck' }),
     withOnlyNode({ name: 'lint', run: 'npm run -s lint' }),
@@ -81,7 +81,7 @@ const gate = [
   ]),
   ...inLane('realtime', [
     // With four workers beside other suites, a member can miss a Go peer's probe.
-    { ...otherInterop, run: `${otherInterop.run} --maxWorkers=2` },
+    withWorkers(2, otherInterop),
     otherNetworkFaults,
     otherProcesses,
     { name: 'running the packages', run: 'node tests/install/main.mjs run', shown: 40 },
@@ -89,9 +89,13 @@ const gate = [
     // One worker each: with three, the databases' tests are starved, and lose their leases.
     withOnlyNode({ ...realtime, run: `${realtime.run} -- --maxWorkers=1` }),
     withOnlyNode({ name: 'the manual and the examples', run: 'npm run test:manual -- --maxWorkers=1' }),
-    { ...browser, run: `${browser.run} --maxWorkers=1` },
+    withWorkers(1, browser),
     releasedPrograms,
     socketIo,
+  ]),
+  ...inLane('background', [
+    withOnlyNode(simulate('sampled simulations', 'sample')),
+    simulate('costs beside the release', 'routine --compare --seeds 2'),
   ]),
 ]
 
@@ -101,7 +105,7 @@ const nightly = [
   ...inLane('exclusive', [unit, peers, databases, loadTests, doctor, storeFaults, dskitDeadlines].map(inFull)),
   ...inLane('cpu', [
     { name: 'ways to install', run: 'node tests/install/installs.mjs', shown: 70 },
-    inFull(scenarios),
+    inFull(withWorkers(1, scenarios)),
     { name: 'packages on every runtime', run: 'node tests/install/main.mjs --full' },
     inFull(releasedData),
     simulate('routine operation beside the release', 'routine --released --seeds 24'),
@@ -143,7 +147,7 @@ const withSeed = (suite) => ({ ...suite, run: `HEARSAY_TEST_SEED=${seed} ${suite
 const explore = [
   ...inLane('exclusive', [withSeed(inFull(unit)), withSeed(storeFaults)]),
   ...inLane('cpu', [
-    withSeed(inFull(scenarios)),
+    withSeed(inFull(withWorkers(1, scenarios))),
     simulate('random simulations', `sample --explore ${seed}`),
     withSeed(inFull(oracles)),
     { name: 'fuzzing', run: `npm run -s fuzz -- --minutes 0.5 --seed ${seed}` },

@@ -3,7 +3,7 @@
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { getPriority, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it, vi } from 'vitest'
@@ -178,10 +178,24 @@ describe('the schedule', () => {
     expect([first.suite.run, second.beside]).toEqual(['npm test', []])
   })
 
-  it.each(Object.keys(stages))('runs each suite of %s once, and only beside suites of its lane', async (stage) => {
+  it.each(Object.keys(stages))('runs each suite of %s once, and only beside suites of its row', async (stage) => {
     const starts = await startsOf(stage)
     expect(starts.map(({ suite }) => suite.name).sort()).toEqual(stages[stage].map(({ name }) => name).sort())
-    expect(starts.filter(({ suite, beside }) => beside.some(({ lane }) => lane !== suite.lane))).toEqual([])
+    const rowOf = ({ lane }) => (lane === 'background' ? 'realtime' : lane)
+    expect(starts.filter(({ suite, beside }) => beside.some((other) => rowOf(other) !== rowOf(suite)))).toEqual([])
+  })
+
+  it('runs one background suite beside two real-time suites', async () => {
+    const { beside } = (await startsOf('gate')).find(({ suite }) => suite.lane === 'background')
+    expect(beside.map(({ lane }) => lane)).toEqual(['realtime', 'realtime'])
+  })
+
+  it('gives the programs of a background suite the lowest priority, and no others', async () => {
+    const run = `node -p 'os.getPriority()' && node -p 'os.getPriority()'`
+    const lines = []
+    const runner = new SuiteRunner({ print: (line) => lines.push(line) })
+    for (const lane of ['background', 'realtime']) await runner.run({ name: lane, run, lane })
+    expect([lines[1], lines[4]]).toEqual(['19\n19', `${getPriority()}\n${getPriority()}`])
   })
 
   it('draws random seeds only for exploration', async () => {
