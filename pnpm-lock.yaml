@@ -19,8 +19,8 @@ catalogs:
       specifier: 11.3.8
       version: 11.3.8
     '@hono/node-server':
-      specifier: 2.2.0
-      version: 2.2.0
+      specifier: 2.2.1
+      version: 2.2.1
     '@keyv/test-suite':
       specifier: 2.1.2
       version: 2.1.2
@@ -130,8 +130,8 @@ catalogs:
       specifier: 1.0.16
       version: 1.0.16
     fastify:
-      specifier: 5.12.10
-      version: 5.12.10
+      specifier: 5.12.13
+      version: 5.12.13
     github-slugger:
       specifier: 2.0.0
       version: 2.0.0
@@ -151,8 +151,8 @@ catalogs:
       specifier: 0.5.29
       version: 0.5.29
     lru-cache:
-      specifier: 11.6.12
-      version: 11.6.12
+      specifier: 11.6.15
+      version: 11.6.15
     markdown-it:
       specifier: 15.3.0
       version: 15.3.0
@@ -253,8 +253,8 @@ importers:
   .:
     dependencies:
       '@hono/node-server':
-        specifier: 2.2.0
-        version: 2.2.0(hono@5.0.10)
+        specifier: 2.2.1
+        version: 2.2.1(hono@5.0.10)
       '@prometheus-io/client':
         specifier: 0.16.1
         version: 0.16.1
@@ -521,7 +521,7 @@ importers:
         version: 6.3.0
       lru-cache:
         specifier: 'catalog:'
-        version: 11.6.12
+        version: 11.6.15
       markdown-it:
         specifier: 'catalog:'
         version: 15.3.0
@@ -626,7 +626,7 @@ importers:
         version: link:../../packages/extensions/sharding
       fastify:
         specifier: 'catalog:'
-        version: 5.12.10
+        version: 5.12.13
       pg:
         specifier: 'catalog:'
         version: 8.23.1
@@ -713,7 +713,7 @@ importers:
         version: link:../../transport
       '@hono/node-server':
         specifier: 'catalog:'
-        version: 2.2.0(hono@5.0.10)
+        version: 2.2.1(hono@5.0.10)
       '@types/express':
         specifier: 'catalog:'
         version: 5.0.6
@@ -725,7 +725,7 @@ importers:
         version: 5.3.0(supports-color@7.2.0)
       fastify:
         specifier: 'catalog:'
-        version: 5.12.10
+        version: 5.12.13
       hono:
         specifier: 'catalog:'
         version: 5.0.10
@@ -1007,7 +1007,7 @@ importers:
         version: link:../../wire
       '@hono/node-server':
         specifier: 'catalog:'
-        version: 2.2.0(hono@5.0.10)
+        version: 2.2.1(hono@5.0.10)
       '@prometheus-io/client':
         specifier: 'catalog:'
         version: 0.16.1
@@ -1041,7 +1041,7 @@ importers:
         version: 5.3.0(supports-color@7.2.0)
       fastify:
         specifier: 'catalog:'
-        version: 5.12.10
+        version: 5.12.13
       playwright-core:
         specifier: 'catalog:'
         version: 1.66.1
@@ -1284,7 +1284,7 @@ importers:
         version: 1.19.0(supports-color@7.2.0)
       fastify:
         specifier: 'catalog:'
-        version: 5.12.10
+        version: 5.12.13
       ioredis:
         specifier: 'catalog:'
         version: 6.2.0(supports-color@7.2.0)
@@ -1518,10 +1518,10 @@ importers:
         version: 1.19.0(supports-color@7.2.0)
       fastify:
         specifier: 'catalog:'
-        version: 5.12.10
+        version: 5.12.13
       lru-cache:
         specifier: 'catalog:'
-        version: 11.6.12
+        version: 11.6.15
       pm2:
         specifier: 'catalog:'
         version: 7.1.5(supports-color@7.2.0)
@@ -2119,8 +2119,8 @@ packages:
     engines: {node: '>=6'}
     hasBin: true
 
-  '@hono/node-server@2.2.0':
-    resolution: {integrity: sha512-eRiJ2DMgLE5RPSUmU/MApJpXf5TqK3RnGdqXldPExzX/90FdXN4o92r4TDSXowMSEJ6HSNJB6XfBiuiGsqdP4g==}
+  '@hono/node-server@2.2.1':
+    resolution: {integrity: sha512-+QkkvjjC2x+i3WZ6dVjnb39ahAq4ouV4wzd+SDvjqpI4myAyegObZr/WOIjKdNsJHFcYhBZ3vE29DrlsABDF8Q==}
     engines: {node: '>=22.12.0'}
     peerDependencies:
       hono: ^4 || ^5.0.0-0
@@ -3799,8 +3799,8 @@ packages:
   fastify-plugin@6.0.1:
     resolution: {integrity: sha512-4wW4RxSmvPXLrh5mgQEiu43qU3bw44N2ss4FTkTkQIbprUhE+/s43QX0j/ttcztdWK7PEkHqVthdc5GdEGDvjA==}
 
-  fastify@5.12.10:
-    resolution: {integrity: sha512-ieKIElsU4FcDj/7IQ9y3WivB9MKY7z5c7g3MkKysqb+kW2aG5cQ9SPTY8DD7sM8uqWq1/PidFT/6GczhUZaaMg==}
+  fastify@5.12.13:
+    resolution: {integrity: sha512-gt/qzS5LOray8QPB0H5ijyJaQCTHonIZVhY+e3Z7f9qjpPNWOVDeBf/ZzZ7uaTrDDUtrqYJrYvCUD8wCveOZ2w==}
 
   fastq@1.20.5:
     resolution: {integrity: sha512-+dv5giXJKX0KDuv811PTv40wzmuwvan6gane0VJdtiThfHRFUzPIKp+Q9e1kT/oanUDCgj7ppIp8X2E2JWt8KQ==}
@@ -4175,8 +4175,8 @@ packages:
   long@5.3.2:
     resolution: {integrity: sha512-mNAgZ1GmyNhD7AuqnTG3/VQ26o760+ZYBPKjPvugO8+nLbYfX6TVpJPseBvopbdY+qpZ/lKUnmEc1LeZYS3QAA==}
 
-  lru-cache@11.6.12:
-    resolution: {integrity: sha512-PiUC81tV7TwirRvX2PBnfYhPUPx1W8avduNrjJbDONu7dRjd7D5/834l/+D1iPy04hQ0ZgL5LP/vI/ZE+dBWLg==}
+  lru-cache@11.6.15:
+    resolution: {integrity: sha512-aYVbQBcl5th1JBw8wSCs/1WPT7VyuT2BOeAq9zcp0SeNA0OWSsjhv6AudMS8L5zssPO9ejzVaZD63HDAQZoVgA==}
     engines: {node: 20 || >=22}
 
   luxon@3.7.2:
@@ -5282,7 +5282,7 @@ snapshots:
       '@loaderkit/resolve': 1.0.7
       cjs-module-lexer: 1.4.3
       fflate: 0.8.4
-      lru-cache: 11.6.12
+      lru-cache: 11.6.15
       semver: 7.8.6
       typescript: 5.6.1-rc
       validate-npm-package-name: 5.0.1
@@ -5620,7 +5620,7 @@ snapshots:
       protobufjs: 7.6.6
       yargs: 17.7.3
 
-  '@hono/node-server@2.2.0(hono@5.0.10)':
+  '@hono/node-server@2.2.1(hono@5.0.10)':
     dependencies:
       hono: 5.0.10
 
@@ -7096,7 +7096,7 @@ snapshots:
 
   fastify-plugin@6.0.1: {}
 
-  fastify@5.12.10:
+  fastify@5.12.13:
     dependencies:
       '@fastify/ajv-compiler': 4.0.9
       '@fastify/error': 4.3.0
@@ -7244,7 +7244,7 @@ snapshots:
 
   hosted-git-info@10.1.1:
     dependencies:
-      lru-cache: 11.6.12
+      lru-cache: 11.6.15
 
   hpagent@1.2.0: {}
 
@@ -7450,7 +7450,7 @@ snapshots:
 
   long@5.3.2: {}
 
-  lru-cache@11.6.12: {}
+  lru-cache@11.6.15: {}
 
   luxon@3.7.2: {}
 
@@ -7534,7 +7534,7 @@ snapshots:
       ipaddr.js: 2.5.0
       kleur: 4.1.5
       lodash: 4.18.1
-      lru-cache: 11.6.12
+      lru-cache: 11.6.15
       recursive-watch: 1.1.4
     optionalDependencies:
       debug: 4.4.3(supports-color@7.2.0)
@@ -7635,7 +7635,7 @@ snapshots:
 
   path-scurry@2.0.2:
     dependencies:
-      lru-cache: 11.6.12
+      lru-cache: 11.6.15
       minipass: 7.1.3
 
   path-to-regexp@8.4.2: {}

@@ -20,7 +20,7 @@ catalog:
   "@exodus/bytes": 1.16.0
   "@fastify/reply-from": 12.9.2
   "@fastify/websocket": 11.3.8
-  "@hono/node-server": 2.2.0
+  "@hono/node-server": 2.2.1
   "@keyv/test-suite": 2.1.2
   "@kubernetes/client-node": 2.0.3
   "@msgpack/msgpack": 3.1.6
@@ -58,7 +58,7 @@ catalog:
   express-rate-limit: 8.7.6
   express-session: 1.19.0
   fastest-levenshtein: 1.0.16
-  fastify: 5.12.10
+  fastify: 5.12.13
   github-slugger: 2.0.0
   hono: 5.0.10
   ioredis: 6.2.0
@@ -67,10 +67,11 @@ catalog:
   keyv-5: npm:keyv@5.6.0
   # A driver that `sqliteStorage` supports, and that an example of the release imports.
   libsql: 0.5.29
-  lru-cache: 11.6.12
+  lru-cache: 11.6.15
   markdown-it: 15.3.0
   moleculer: 0.15.2
   # It defines the bytes of values, on which members must agree. 2.1.6 encodes dates from 2106 to 2514 differently.
+  # 2.1.6 encodes the dates from 2106 to 2514 differently. The encoding of a value identifies it in a stored set.
   msgpackr: 2.1.3
   nats: 2.29.3
   node-cron: 4.7.0

@@ -137,6 +137,8 @@ describe('plain data', () => {
     ['an unsigned 64-bit integer', 2n ** 64n - 1n, 'cf ff ff ff ff ff ff ff ff'],
     ['a fraction', 1.5, 'cb 3f f8 00 00 00 00 00 00'],
     ['a time', new Date(1_700_000_000_000), 'd6 ff 65 53 f1 00'],
+    // The 64-bit form could hold it too, but stored sets identify such an element by these bytes.
+    ['a time after 2106, in 96 bits', new Date('2200-01-01T00:00:00Z'), 'c7 0c ff 00 00 00 00 00 00 00 01 b0 9e 19 00'],
     ['bytes', Uint8Array.of(1), 'c4 01 01'],
     ['a property that is undefined, left out', { a: undefined, b: 1 }, '81 a1 62 01'],
     ['a property called toJSON', { toJSON: 1 }, '81 a6 74 6f 4a 53 4f 4e 01'],
