@@ -21,10 +21,9 @@ export interface Cost {
   readonly packets: number
   /** Number of incorrect member records held by running members at the end. */
   readonly wrongBeliefs: number
-  /** Time spent creating the members. */
+  /** CPU time spent creating the members. */
   readonly formMs: number
-  /** Wall-clock and CPU time of the run, excluding setup. */
-  readonly wallMs: number
+  /** CPU time of the run, excluding setup. */
   readonly processorMs: number
   /** Events per CPU second in the second half of the run, after JIT warm-up. */
   readonly laterRate: number
@@ -37,25 +36,22 @@ const BYTES_PER_KIB = 1024
 
 /** Runs a formed cluster for `seconds` of virtual time. */
 export function cost({ size, crashes, seconds, repetition, bytes = false }: Load): Cost {
-  const started = performance.now()
+  const started = processorMs()
   const cluster = new Cluster({ seed: seedOf('e0', size, repetition), bytes })
   cluster.form(size)
   if (crashes) crashEachSecond(cluster)
-  const formed = performance.now()
   const before = processorMs()
   cluster.run(seconds * 500)
   const [halfEvents, half] = [cluster.world.eventCount, processorMs()]
   cluster.run(seconds * 1000)
   const after = processorMs()
-  const wallMs = performance.now() - formed
   return {
     trace: cluster.trace.hash(),
     events: cluster.world.eventCount,
     inputs: cluster.trace.count,
     packets: cluster.network.counts.sent,
     wrongBeliefs: wrongBeliefs(cluster),
-    formMs: formed - started,
-    wallMs,
+    formMs: before - started,
     processorMs: after - before,
     laterRate: ((cluster.world.eventCount - halfEvents) / (after - half)) * 1000,
     peakBytes: process.resourceUsage().maxRSS * BYTES_PER_KIB,
