@@ -41,7 +41,9 @@ const databasePlugin = `app.register(async (scope) => scope.addHook('onClose', a
   if (node.member(node.name)?.status === 'alive') process.exitCode = 3
 }))`
 
-const appModule = `import { Controller, Inject, Module, Param, Post } from '@nestjs/common'
+/** It shares untyped helpers with the other servers. The manual's files are checked in full. */
+const appModule = `// @ts-nocheck
+import { Controller, Inject, Module, Param, Post } from '@nestjs/common'
 import { ClusterModule, NODE } from './cluster.module'
 ${helpers}
 
@@ -97,7 +99,7 @@ test('the node can be replaced by one without a port', async () => {
 }, 30_000)
 `
 
-/** The settings of a new NestJS 11 project that affect how modules are compiled. */
+/** The settings of a new NestJS project that affect how modules are compiled. */
 const compilerOptions = {
   module: 'nodenext',
   moduleResolution: 'nodenext',
@@ -107,7 +109,7 @@ const compilerOptions = {
   isolatedModules: true,
   experimentalDecorators: true,
   emitDecoratorMetadata: true,
-  strictNullChecks: true,
+  strict: true,
   skipLibCheck: true,
   outDir: 'dist',
 }
