@@ -2,7 +2,7 @@
  * `Memberlist`, the local cluster member: runs the state machine and connects it to the network and the application.
  */
 
-import { advertisedVersion, droppable, hasMethods, pause, uuid } from '@hearsay/runtime/internal'
+import { advertisedVersion, droppable, hasMethods, pause, textProperty, uuid } from '@hearsay/runtime/internal'
 import type { Listening, PortRange } from '@hearsay/transport'
 import { type Encryption, type Keyring, parseAddress } from '@hearsay/wire'
 import { MAX_STREAM_USER_BYTES, mappedIp } from '@hearsay/wire/internal'
@@ -515,7 +515,7 @@ export class Memberlist {
         stream.destroy()
         return false
       },
-      (error: unknown) => Object(error).code === 'DIAL_REFUSED',
+      (error: unknown) => textProperty(error, 'code') === 'DIAL_REFUSED',
     )
   }
 

@@ -654,9 +654,10 @@ const meanings: Readonly<Partial<Record<Refusal['reason'], string>>> = {
 }
 
 /** Returns whether the peer closed the connection with data unread, as Go members do when they reject a request. */
-export const isReset = (error: unknown): boolean => ['ECONNRESET', 'EPIPE'].includes(String(Object(error).code))
+export const isReset = (error: unknown): boolean => ['ECONNRESET', 'EPIPE'].includes(textProperty(error, 'code') ?? '')
 
-const isCertificateRejected = (error: unknown): error is TransportError => Object(error).isCertificateRejected === true
+const isCertificateRejected = (error: unknown): error is TransportError =>
+  textProperty(error, 'code') === 'TLS_FAILED' && Object(error).isCertificateRejected === true
 
 /** Describes an undecodable reply in one sentence that begins with the peer's address. */
 export const unreadableAnswer = (peer: string, { reason, detail }: Refusal): string =>

@@ -9,10 +9,10 @@ export const tenant = new AsyncLocalStorage<string>()
 export class Stage extends Simulation {
   a!: HearsayNode
   b!: HearsayNode
+  #hostCount = 0
   /** The system of a separate process, for components that are used without a node. */
   readonly system = this.process().system
   readonly #owned: { close(): unknown }[] = []
-  #hostCount: number | undefined
 
   static async start(): Promise<Stage> {
     const stage = new Stage(1, 1)
@@ -25,7 +25,7 @@ export class Stage extends Simulation {
 
   /** Returns an unused address on the simulated network. */
   address(): string {
-    this.#hostCount = (this.#hostCount ?? 0) + 1
+    this.#hostCount++
     return `10.0.${this.#hostCount >> 8}.${this.#hostCount & 255}:7946`
   }
 
