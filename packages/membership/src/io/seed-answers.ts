@@ -4,6 +4,12 @@ import type { StreamMessage } from '@hearsay/wire'
 /** Addresses whose answers are kept. The oldest are forgotten first. */
 const MAX_SEED_ANSWERS = 10_000
 
+/**
+ * The shortest timeout of an unjoined member for a seed that may be busy. Such a seed also serves the requests that
+ * were given up, so members that repeated theirs sooner would keep it overloaded.
+ */
+export const BUSY_SEED_TIMEOUT_MS = 10_000
+
 /** Matches the errors with which memberlist, and hearsay, answer a request that has another key or none. */
 const KEY_ERROR = /decrypt|is (not )?encrypted/i
 
@@ -35,6 +41,12 @@ export class SeedAnswers {
 
   get(address: string): SeedAnswer | undefined {
     return this.#byAddress.get(address)
+  }
+
+  /** Whether the address has accepted a connection without a reply in time, or has replied as a joined member. */
+  mayBeBusy(address: string): boolean {
+    const answer = this.get(address)
+    return answer?.silentAtMs !== undefined || answer?.isJoined === true
   }
 
   replied(address: string, reply: StreamMessage, now: number): void {

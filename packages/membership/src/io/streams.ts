@@ -30,7 +30,7 @@ import type { LinkHints } from './link-hints.ts'
 import type { Counters } from './metrics.ts'
 import { isKeyMismatch, isUndecided, replyRefusal, streamRefusal } from './mismatches.ts'
 import type { Arrival, ReadingTurns } from './reading-turns.ts'
-import { SeedAnswers } from './seed-answers.ts'
+import { BUSY_SEED_TIMEOUT_MS, SeedAnswers } from './seed-answers.ts'
 import { PROGRESS_NOTICE, StateTransfer, StateTransfers } from './state-transfers.ts'
 import { LARGE_TRANSFER_BYTES, TransferTimeout } from './transfer-timeout.ts'
 
@@ -475,9 +475,11 @@ export class Streams {
     const answers = this.#answersFor(effect)
     if (answers) this.#joins.add(transfer)
     const reader = streamReader(this.#settings, 'initiator')
-    const timeout = new TransferTimeout(system, effect.timeoutMs, () => {
+    const isAwaited = answers?.mayBeBusy(effect.to) && this.#network.unjoined() > 0
+    const timeoutMs = isAwaited ? Math.max(effect.timeoutMs, BUSY_SEED_TIMEOUT_MS) : effect.timeoutMs
+    const timeout = new TransferTimeout(system, timeoutMs, () => {
       if (transfer.receivedBytes < LARGE_TRANSFER_BYTES)
-        fail(`${effect.to} did not answer within ${effect.timeoutMs} ms`, false, () =>
+        fail(`${effect.to} did not answer within ${timeoutMs} ms`, false, () =>
           answers?.timedOut(effect.to, system.now()),
         )
       else

@@ -67,22 +67,25 @@ async function startAndRegister(seed: number, connectionMs: number) {
   }
   const byMember = nodes.map((node) => node.metrics().membership.messagesOut['stream-ping'] ?? 0)
   const handshakes = byMember.reduce((sum, count) => sum + count)
-  return { slowestMs: Math.max(...delaysMs), handshakes, busiest: Math.max(...byMember) }
+  const unjoinedCount = nodes.filter(({ joined }) => !joined).length
+  return { slowestMs: Math.max(...delaysMs), handshakes, busiest: Math.max(...byMember), unjoinedCount }
 }
 
 describe('24 overloaded members that start together', () => {
-  it('usually deliver every ring change within 300 ms, and make about one handshake per pair', async () => {
+  it('usually deliver every ring change within 300 ms, and make fewer than two handshakes per pair', async () => {
     const runs = await overSeeds(20, (seed) => startAndRegister(seed, 40))
     const slowestMs = runs.map((run) => run.slowestMs)
     expect(percentile(slowestMs, 50)).toBeLessThan(300)
     const totals = runs.map(({ handshakes }) => handshakes)
     expect(Math.min(...totals)).toBeGreaterThanOrEqual(PAIRS)
-    // Every member announces itself as it starts, so the two members of some pairs dial each other.
-    expect(percentile(totals, 50)).toBeLessThan(1.35 * PAIRS)
+    // Every member announces itself as it starts, and the seed answers them together, so many pairs dial each other.
+    expect(percentile(totals, 50)).toBeLessThan(1.75 * PAIRS)
   })
 
-  it('usually repeat no handshake that waits for seconds in an accept queue', async () => {
+  it('usually all join, and repeat no handshake that waits for seconds in an accept queue', async () => {
     const runs = await overSeeds(20, (seed) => startAndRegister(seed, 60))
+    const unjoinedCounts = runs.map((run) => run.unjoinedCount)
+    expect(percentile(unjoinedCounts, 50)).toBe(0)
     // Without repeats, a member dials each peer at most once. The count also includes probes over streams.
     const counts = runs.map(({ busiest }) => busiest)
     expect(percentile(counts, 50)).toBeLessThan(1.5 * (MEMBERS - 1))

@@ -1,7 +1,7 @@
 // Goal: a start neither claims a store that it lacks, nor succeeds with another key or a name in use, and correct
 // programs start as quickly as ever. Method: nodes and composed members on virtual time.
 import { register } from '@hearsay/kv'
-import type { NodeOptions } from '@hearsay/node'
+import { createNode, type NodeOptions } from '@hearsay/node'
 import { type HostProcess, LoadBalancer } from '@hearsay/simulator'
 import { Cluster, type Member, upTo } from '@hearsay/test-kit/simulation/cluster.ts'
 import { composed, startComposed } from '@hearsay/test-kit/simulation/composed.ts'
@@ -116,6 +116,24 @@ describe('while the seed with the store accepts connections and does not reply',
     await scene.wait(10_000)
     expect(members.map(({ node }) => node.joined)).toEqual([true, true])
   })
+})
+
+it('a member gets the store from a seed that needs longer than the stream timeout for every reply', async () => {
+  const scene = new Scene()
+  await scene.seed()
+  const { options } = scene.hosts.named('a').spawn()
+  const dial = options.transport.dial.bind(options.transport)
+  // Each request waits for 3 s, as in the accept queue of an overloaded seed.
+  options.transport.dial = async (...args) => {
+    const stream = await dial(...args)
+    const write = stream.write.bind(stream)
+    stream.write = (bytes) => Boolean(options.system.arm(3000, () => write(bytes)))
+    return stream
+  }
+  const tuning = { streamTimeoutMs: 2000 }
+  const join = scene.addresses('s')
+  const node = await scene.finish(createNode({ ...options, join, tuning, joinTimeoutMs: 12_000, logger: false }))
+  expect([node.joined, node.kv.keys().length]).toEqual([true, KEYS])
 })
 
 it('a member whose only seed has not found its own seed starts at once, and is joined when that one is', async () => {
