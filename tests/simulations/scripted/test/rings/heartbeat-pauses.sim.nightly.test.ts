@@ -32,8 +32,8 @@ it.each([
     return { movedMs, timedOutMs: movedMs + timedOutMs }
   }
   const [paused, written] = [await timesWith({}), await timesWith(WITHOUT_PAUSES)]
-  // The two runs draw other random numbers, so their verdicts differ by a few probes.
-  expect(paused.movedMs).toBeLessThanOrEqual(written.movedMs + 5000)
+  // The two runs draw other random numbers, so their verdicts differ: by up to 7 s among 90 members, either way.
+  expect(paused.movedMs).toBeLessThanOrEqual(written.movedMs + 10_000)
   expect(paused.timedOutMs).toBeLessThanOrEqual(Math.min(written.timedOutMs + 5000, 60_000))
 })
 
