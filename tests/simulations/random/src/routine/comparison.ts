@@ -27,7 +27,14 @@ export interface AcceptedCost extends Excess {
 }
 
 /** The kinds of step that may cost more than the limit. */
-const acceptedCosts: readonly AcceptedCost[] = []
+const acceptedCosts: readonly AcceptedCost[] = [
+  {
+    kind: 'first start behind a load balancer',
+    measure: 'waitMs',
+    baseline: '9e50f358',
+    reason: 'a member that has reached only starting backends asks again, since they lack the store',
+  },
+]
 
 export type ComparedResult = Omit<JournalResult, 'digest'>
 

@@ -217,7 +217,7 @@ export async function routineTrial(each: RoutineCase, timingSeed = each.seed): P
   }
 
   async function run(): Promise<void> {
-    await meter.measure('first start', startAll)
+    await meter.measure(each.seedKind === 'balancer' ? 'first start behind a load balancer' : 'first start', startAll)
     for (const step of each.steps) {
       await meter.measure('traffic', () => sleep(world, 3000 * random()))
       ledger.trace(`STEP ${step}`)
