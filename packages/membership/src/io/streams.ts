@@ -80,6 +80,8 @@ export interface EncodingOptions {
 
 /** The parts of the network layer that streams share with packets. */
 export interface StreamNetwork {
+  /** Returns why this member has not joined, or 0 if it has. */
+  unjoined(): number
   readonly settings: NetworkSettings
   readonly counters: Counters
   readonly turns: ReadingTurns
