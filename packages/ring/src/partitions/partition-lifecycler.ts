@@ -10,6 +10,7 @@ import {
   changePartitionState,
   isDeletedOwner,
   isDeletedPartition,
+  isMisdated,
   type OwnerDesc,
   OwnerState,
   ownerName,
@@ -76,6 +77,11 @@ export type PartitionLifecyclerEffect =
 
 /** Tolerated clock skew between a running owner and an operator who removes it. */
 const TOLERATED_SKEW_MS = 2000
+/**
+ * How long a partition keeps a timestamp that peers reject. It has hidden their changes from this member, and a new one
+ * would override those, so a push/pull must bring them first.
+ */
+const REDATE_AFTER_MS = 35_000
 
 type Phase = 'idle' | 'waiting' | 'joining' | 'running' | 'removing' | 'gone'
 
@@ -102,6 +108,8 @@ export class PartitionLifecycler {
   #joinedAt = 0
   /** The timestamp of this instance's owner entry when it was last seen in the ring, in Unix seconds. */
   #ownedSince = 0
+  /** Monotonic time since which the partition has had a timestamp that peers reject. */
+  #misdatedSince = Number.POSITIVE_INFINITY
   /** Monotonic time of the input being handled. */
   #now = 0
   #wallNow = 0 as UnixMs
@@ -177,7 +185,10 @@ export class PartitionLifecycler {
       const outdated = this.#outdated()
       if (outdated.includes(String(options.partition))) return ring
       const maxSkewMs = this.#maxSkewMs()
-      const dated = withPlausibleDates(ring, this.ownerName, options.partition, wallNow, maxSkewMs)
+      const isWrong = isMisdated(ring.partitions.get(options.partition), wallNow, maxSkewMs)
+      this.#misdatedSince = isWrong ? Math.min(this.#misdatedSince, this.#now) : Number.POSITIVE_INFINITY
+      const redatedId = this.#now - this.#misdatedSince >= REDATE_AFTER_MS ? options.partition : undefined
+      const dated = withPlausibleDates(ring, this.ownerName, redatedId, wallNow, maxSkewMs)
       const next = activated(dated, options, self, wallNow, maxSkewMs)
       return outdated.length > 0 ? next : withoutAbandoned(next, options, wallNow)
     })

@@ -262,14 +262,20 @@ export function removeOwner(
   return ring.with([], [[name, owner({ ...before, state: OwnerState.Deleted, updatedTimestamp })]])
 }
 
+/** Whether a partition has a timestamp that is too far ahead for peers to accept. */
+export const isMisdated = (each: PartitionDesc | undefined, wallNow: number, maxSkewMs?: number): boolean =>
+  each !== undefined && PARTITION_DATES.some((field) => !isPlausible(each[field], wallNow, maxSkewMs))
+
+const PARTITION_DATES = ['stateTimestamp', 'stateChangeLockedTimestamp', 'tokenSchemeTimestamp'] as const
+
 /**
- * Moves the timestamps of an owner and its partition to the present, if they are too far ahead for peers to accept.
- * They have no heartbeats, so nothing else would after the clock was corrected.
+ * Moves the timestamps of an owner, and of the partition `id`, to the present, if they are too far ahead for peers to
+ * accept. They have no heartbeats, so nothing else would after the clock was corrected.
  */
 export function withPlausibleDates(
   ring: PartitionRingDesc,
   name: string,
-  id: number,
+  id: number | undefined,
   wallNow: number,
   maxSkewMs?: number,
 ): PartitionRingDesc {
@@ -278,8 +284,8 @@ export function withPlausibleDates(
     const dates = Object.fromEntries(far.map((field) => [field, Math.floor(wallNow / 1000)]))
     return far.length === 0 ? [] : [{ ...entry, ...dates }]
   }
-  const [ours, entry] = [ring.partitions.get(id), ring.owners.get(name)]
-  const partitions = ours ? redated(ours, 'stateTimestamp', 'stateChangeLockedTimestamp', 'tokenSchemeTimestamp') : []
+  const [ours, entry] = [id === undefined ? undefined : ring.partitions.get(id), ring.owners.get(name)]
+  const partitions = ours ? redated(ours, ...PARTITION_DATES) : []
   const owners = (entry ? redated(entry, 'updatedTimestamp') : []).map((each) => [name, each] as const)
   return partitions.length + owners.length === 0 ? ring : ring.with(partitions, owners)
 }

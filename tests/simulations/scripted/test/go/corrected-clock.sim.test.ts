@@ -140,3 +140,26 @@ it('a newer dskit accepts a leave and an edit of a partition that directly follo
   expect(seenBy(newer)).toMatchObject({ state: InstanceState.LEFT, partition: PartitionState.Inactive })
   expect(Number(entryIn(newer)!.timestamp) * 1000).toBeGreaterThan(newer.system.wallNow() - MINUTE_MS)
 })
+
+it.each([1, 2, 3, ...nightlyOnly(4, 5, 6, 7, 8, 9)])(
+  "an operator's change of a partition survives the correction of an owner's clock, with seed %i",
+  async (seed) => {
+    const scene = new Scene(seed)
+    const newer = await scene.member('newer', seeds[0]!, [], undefined, dskitTypes('newer'))
+    const host = scene.hosts.at(hostAddress(2))
+    const right = await scene.ours(1)
+    const partitions = right.node.partitionRing(PARTITIONS)
+    await scene.finish(partitions.own({ partition: 0, instanceId: 'right' }).joined)
+    host.jumpClock(30 * MINUTE_MS)
+    const ahead = await scene.ours(2)
+    await scene.finish(ahead.node.partitionRing(PARTITIONS).own({ partition: 1, instanceId: 'me' }).joined)
+    await scene.finish(partitions.own({ partition: 1, instanceId: 'other' }).joined)
+    await scene.wait(SETTLING_MS + seed * 7000)
+    await scene.finish(partitions.editor.changeState(1, 'Inactive'))
+    await scene.wait(SETTLING_MS)
+    host.jumpClock(-30 * MINUTE_MS)
+    await scene.wait(2 * SETTLING_MS)
+    const expected = { partition: PartitionState.Inactive, owned: 1 }
+    expect([ahead, right, newer].map(seenBy)).toMatchObject([expected, expected, expected])
+  },
+)
