@@ -276,7 +276,9 @@ export class Deployment {
     const detail = (message: string, fields?: unknown): void => scene.detail(() => line(message, fields))
     const warn = (message: string, fields?: Record<string, unknown>): void => {
       const reportsCalls = fields?.code === 'HEARSAY_LEAVE_CUT_SHORT' && running.callCount > 0
-      if (ledger.fault.isOn || reportsCalls || this.#reportsVanished(fields)) ledger.trace(line(message, fields))
+      const reportsLoss = fields?.code === 'HEARSAY_RING_DATA_LOST' && ledger.totalLoss.isOn
+      if (ledger.fault.isOn || reportsCalls || reportsLoss || this.#reportsVanished(fields))
+        ledger.trace(line(message, fields))
       else ledger.violate('no-warning', line(message, fields))
     }
     return { debug: detail, info: detail, warn, error: warn }

@@ -15,17 +15,25 @@ export function fullStop(stage: Stage): Promise<void> {
   return ledger.withAbsence(() => ledger.outage.during(() => stopAndStart(stage)))
 }
 
+type Way = 'at once' | 'in turn' | 'by a crash'
+
 async function stopAndStart(stage: Stage): Promise<void> {
-  const { scene, deployment, operator } = stage
+  const { scene, deployment } = stage
   const { ledger, case: each } = scene
   const lengthMs = scene.pick(LENGTHS_MS)
   const keepsCallers = each.isKept && lengthMs < MINUTE_MS && scene.chance(0.5)
   const stopped = scene.shuffled(keepsCallers ? deployment.instances : deployment.machines)
   if (!each.isKept) ledger.endEra()
-  await stopAll(stage, stopped)
+  const way = scene.pick<Way>(['at once', 'at once', 'in turn', 'by a crash'])
+  await stopAll(stage, stopped, way)
   ledger.trace(`all ${keepsCallers ? 'instances' : 'processes'} are stopped for ${lengthMs / 1000} s`)
   await scene.sleep(lengthMs)
+  if (way === 'by a crash' && !each.isKept) await ledger.totalLoss.during(() => startAll(stage, stopped))
+  else await startAll(stage, stopped)
+}
 
+async function startAll({ scene, deployment, operator }: Stage, stopped: readonly Machine[]): Promise<void> {
+  const { ledger } = scene
   // Two instances that remember nothing could not tell this cluster from a new one, so there is at most one.
   const twist = scene.pick(['none', 'new instance', 'other volume'])
   const order = scene.shuffled(stopped)
@@ -46,9 +54,8 @@ async function stopAndStart(stage: Stage): Promise<void> {
   await operator.awaitViews()
 }
 
-async function stopAll({ scene, deployment }: Stage, machines: readonly Machine[]): Promise<void> {
+async function stopAll({ scene, deployment }: Stage, machines: readonly Machine[], way: Way): Promise<void> {
   const { ledger, case: each } = scene
-  const way = scene.pick(['at once', 'at once', 'in turn', 'by a crash'])
   const [volumes, due] = [deployment.instances.map(({ volume }) => volume), ledger.due()]
   ledger.trace(`all stop ${way}`)
   if (way === 'by a crash') for (const machine of machines) deployment.crash(machine)

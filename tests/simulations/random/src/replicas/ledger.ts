@@ -75,6 +75,8 @@ export class Ledger extends Journal<Invariant> {
   readonly outage: Period
   /** While a fault lasts, moves may fail too, and members may warn. */
   readonly fault: Period
+  /** While instances start after all have crashed with their data in memory, they may report that loss. */
+  readonly totalLoss: Period
   /** Numbers the periods in which every key keeps its replicas. It is undefined between them. */
   era: number | undefined
   readonly #absence: Period
@@ -90,6 +92,7 @@ export class Ledger extends Journal<Invariant> {
     super(world)
     this.outage = new Period(world)
     this.fault = new Period(world)
+    this.totalLoss = new Period(world)
     this.#absence = new Period(world)
   }
 

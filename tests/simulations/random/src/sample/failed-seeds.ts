@@ -277,4 +277,9 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [1959],
     reason: "a join that had removed the ring's only instance repeated its vote for ever, without yielding",
   },
+  {
+    command: 'replicas --handover --seed SEED',
+    seeds: [55],
+    reason: 'invariant: no-warning forbade the true report of a loss after all instances in memory had crashed',
+  },
 ]
