@@ -58,21 +58,25 @@ it.each([
   expect(ringFindings(node, ringFacts(node)).at(-1)).toMatchObject({ code: 'INSTANCES_UNHEALTHY', severity })
 })
 
-it('the overview reports the clock of an instance whose entry the node has rejected, for as long as that arrives', async () => {
-  const cluster = new Cluster()
-  const first = await cluster.start('a')
-  const { node } = first
-  await cluster.finish(node.ring('workers').join({ tokens: 1 }))
-  cluster.hosts.named('b').jumpClock(2 * 3_600_000)
-  const ahead = await cluster.start('b', first)
-  await cluster.finish(ahead.node.ring('workers').join({ tokens: 1 }))
-  const clocks = () => ringFindings(node, ringFacts(node)).filter(({ code }) => code === 'CLOCK_AHEAD')
-  await cluster.wait(200_000)
-  expect(clocks()).toMatchObject([{ summary: expect.stringContaining('of b in workers') }])
-  ahead.process.crash()
-  await cluster.wait(100_000)
-  expect(clocks()).toEqual([])
-})
+it.each(['crashes', 'is corrected'])(
+  'the overview reports the clock of a rejected entry until its host %s',
+  async (end) => {
+    const cluster = new Cluster()
+    const first = await cluster.start('a')
+    const { node } = first
+    await cluster.finish(node.ring('workers').join({ tokens: 1 }))
+    cluster.hosts.named('b').jumpClock(2 * 3_600_000)
+    const ahead = await cluster.start('b', first)
+    await cluster.finish(ahead.node.ring('workers').join({ tokens: 1 }))
+    const clocks = () => ringFindings(node, ringFacts(node)).filter(({ code }) => code === 'CLOCK_AHEAD')
+    await cluster.wait(200_000)
+    expect(clocks()).toMatchObject([{ summary: expect.stringContaining('of b in workers') }])
+    if (end === 'crashes') ahead.process.crash()
+    else cluster.hosts.named('b').jumpClock(-2 * 3_600_000)
+    await cluster.wait(end === 'crashes' ? 100_000 : 20_000)
+    expect(clocks()).toEqual([])
+  },
+)
 
 it('the overview accepts slow heartbeats even if the clock advances while it evaluates them', async () => {
   await using node = await createNode({ name: 'a', transport: memoryNetwork(), logger: false })

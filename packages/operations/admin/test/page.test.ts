@@ -116,6 +116,14 @@ describe('the cluster status', () => {
       'good',
       happened([2, 'fail', 'n9'], [3, 'join', 'n1'], [3, 'leave', 'n1'], [3, 'join', 'n1']),
     ],
+    // A deploy that starts the new member first, a crash loop, and a later scale-down.
+    ['n9 is missing', 'warn', happened([2, 'fail', 'n9'], [3, 'join', 'n1'], [3.5, 'leave', 'n8'])],
+    [
+      'All 2 members are healthy',
+      'good',
+      happened([1, 'fail', 'n9'], [1, 'join', 'n8'], [2, 'fail', 'n8'], [2, 'join', 'n1']),
+    ],
+    ['All 2 members are healthy', 'good', happened([1, 'fail', 'n9'], [1, 'join', 'n8'], [3, 'leave', 'n8'])],
     ['All 2 members are healthy', 'good', happened([-58, 'fail', 'n9'])],
   ] as const)('after members have failed or left has the headline: %s', (headline, tone, events) => {
     expect(verdict(node, members('alive', 'alive'), events, 4 * 60_000)).toMatchObject({ headline, tone })

@@ -82,6 +82,6 @@ function clockAhead(ring: RingFacts, ahead: readonly Heartbeat[], ingesterRings:
     remedy:
       !misjudged && ring.view.instances.every(({ id }) => ahead.some((each) => each.id === id))
         ? 'Every instance is ahead, so check the clock of this machine first, and then theirs.'
-        : 'Synchronize the clocks of these hosts. Until that time is reached, dskit ignores updates to these entries and cannot detect a crash.',
+        : 'Synchronize the clocks of these hosts. Until that time is reached, dskit may ignore these entries, or their updates and a crash.',
   }
 }

@@ -17,10 +17,21 @@ export type FindingJson = Pick<Finding, 'code' | 'severity' | 'ring' | 'summary'
 
 /** Evaluates the rings that the overview checks. */
 export function ringFacts(node: AdminNode, distributors?: DistributorSettings): readonly RingFacts[] {
-  const rejectedOf = (key: string): RingFacts['rejected'] =>
-    node.kv.futureEntries(key).map(({ name, timestampMs }) => ({ id: name, heartbeatAtMs: timestampMs }))
   const rings = [...node.rings()].sort().slice(0, MAX_CHECKED_RINGS).map(ringEvaluator(node, distributors))
-  return rings.map((ring) => ({ ...ring, rejected: rejectedOf(ring.key) }))
+  return rings.map((ring) => ({ ...ring, rejected: rejectedIn(node, ring) }))
+}
+
+/** An instance whose accepted heartbeat is this recent has a correct clock again. */
+const RECENT_HEARTBEAT_MS = 20_000
+
+function rejectedIn(node: AdminNode, { key, view }: RingFacts): RingFacts['rejected'] {
+  return node.kv
+    .futureEntries(key)
+    .filter(
+      ({ name }) =>
+        view.wallNow - (view.instances.find(({ id }) => id === name)?.heartbeatAtMs ?? 0) > RECENT_HEARTBEAT_MS,
+    )
+    .map(({ name, timestampMs }) => ({ id: name, heartbeatAtMs: timestampMs }))
 }
 
 /** Reports rings that may be outdated. This precedes the other findings, because it puts them in doubt. */
