@@ -9,7 +9,7 @@ import { messagingMutants } from '../messaging/mutants.ts'
 import { nodeMutants } from '../nodes/mutants.ts'
 import { orchestratedMutants } from '../orchestrated/mutants.ts'
 import { outageMutants } from '../outages/mutants.ts'
-import { replicaMutants, ringMutants } from '../replicas/mutants.ts'
+import { ringMutants } from '../replicas/mutants.ts'
 import { routineMutants } from '../routine/mutants.ts'
 import { shardingMutants } from '../sharding/mutants.ts'
 import { membershipMutants } from '../swarm/mutants.ts'
@@ -31,7 +31,6 @@ export const mutantsBySimulation = {
   clocks: clockMutants,
   routine: routineMutants,
   orchestrated: orchestratedMutants,
-  replicas: replicaMutants,
   map: mapMutants,
 }
 

@@ -12,6 +12,8 @@ import { locate, type MarkedFile, type Mutation, SWITCH_PRELUDE, type Switch, wi
 
 /** Real-time limit for one run of Vitest, whose own timeouts cannot interrupt an endless loop. */
 const RUN_TIMEOUT_MS = 120_000
+/** Vitest reports a failed `rejects` as a plain error. */
+const FAILED_ASSERTION = /^(AssertionError|Error: promise resolved .* instead of rejecting)/s
 
 export interface KillingTest {
   /** The path of a file of `npm test` or `npm run test:simulations`, from the root of the checkout. */
@@ -35,7 +37,7 @@ export function runKillingTests(
     const result = resultOf(mutant, runVitest([mutant], locate(files, mutant)))
     const title = `${group}: "${mutant.name}" fails "${mutant.title}" (${mutant.file})`
     // Any other error, such as a timeout or a TypeError, does not show that the test checks the mutated behaviour.
-    if (result?.failureMessages?.[0]?.startsWith('AssertionError')) tally.pass(title)
+    if (FAILED_ASSERTION.test(result?.failureMessages?.[0] ?? '')) tally.pass(title)
     else tally.fail(title, described(result))
   }
   const report = runVitest(mutants)

@@ -20,8 +20,6 @@ import { type ScenarioName, scenarioCase } from '../orchestrated/scenarios.ts'
 import { orchestratedTrial } from '../orchestrated/trial.ts'
 import { drawOutageCase, scenarioNames } from '../outages/scenarios.ts'
 import { outageTrial } from '../outages/trial.ts'
-import { DEFAULT_STEPS } from '../replicas/case.ts'
-import { replicasTrial } from '../replicas/trial.ts'
 import { quorumTrial } from '../routine/quorum.ts'
 import { writeOrderTrial } from '../routine/write-order.ts'
 import { shardingTrial } from '../sharding/trial.ts'
@@ -50,6 +48,5 @@ serveTrials({
     clocksTrial(name ? { ...clockScenarios[oneOf('scenario', name, clockNames)], seed } : drawClocksCase(seed)),
   routine: (seed, name) =>
     name === 'quorum' ? quorumTrial(seed, seed % 2 === 0 ? 'composed' : 'node') : writeOrderTrial(seed, 5),
-  replicas: (seed) => replicasTrial(seed, { handover: true, stepCount: DEFAULT_STEPS }),
   map: (seed, name) => mapTrial(mapCaseOf(seed, name)),
 } satisfies Record<keyof typeof mutantsBySimulation, Trial>)

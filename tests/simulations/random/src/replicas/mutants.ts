@@ -1,7 +1,6 @@
 /** Mutants of rings with `handover`: one for each rule that their guarantees rely on. */
 import type { TestedMutant } from '../mutants/killing-tests.ts'
-import { code, condition, drop, leftOf, type Mutant, value } from '../mutants/mutant.ts'
-import type { Invariant } from './ledger.ts'
+import { code, condition, drop, leftOf, value } from '../mutants/mutant.ts'
 
 const STORIES = 'tests/simulations/scripted/test/rings/handover.sim.test.ts'
 const RACES = 'tests/simulations/scripted/test/rings/handover-races.sim.test.ts'
@@ -9,19 +8,16 @@ const FOUNDING = 'tests/simulations/scripted/test/rings/handover-founding.sim.te
 const REPAIR = 'tests/simulations/scripted/test/rings/handover-repair.sim.test.ts'
 const TOGETHER = 'tests/simulations/scripted/test/rings/handover-together.sim.test.ts'
 
-export const replicaMutants: readonly Mutant<Invariant>[] = [
+/** Few seeds expose these, and which ones do changes with the timing of any message. A scripted test always does. */
+export const ringMutants: readonly TestedMutant[] = [
   {
     name: 'any layout accepted',
     wrong: 'a replica handles the request of a caller that has another layout',
     at: 'fence-layout',
     change: condition(false),
-    invariants: ['quorum-read', 'placement'],
-    seed: 1,
+    file: RACES,
+    title: 'a replica refuses the writes of a caller that has missed a move',
   },
-]
-
-/** Few seeds expose these, and which ones do changes with the timing of any message. A scripted test always does. */
-export const ringMutants: readonly TestedMutant[] = [
   {
     name: 'empty replica serves',
     wrong: 'an instance that has restarted empty answers reads',

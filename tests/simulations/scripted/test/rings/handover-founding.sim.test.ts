@@ -74,9 +74,14 @@ describe('an instance whose seed is a list', () => {
   it('hands over what it has stored in a second ring, although it leaves as it meets the first', async () => {
     const { cluster, stores, list, pod } = await listed(THREE)
     list('d')
+    // The others would otherwise find it in the list before it has founded its ring.
+    for (const { node } of [...stores, cluster.gateway])
+      cluster.network.cut(node.address, cluster.hosts.named('d').address, 'both')
     const [d] = await cluster.add(['d'], pod)
     await cluster.finish(d!.ring.rpc(put).quorum('apart', { key: 'apart', version: 1 }))
     cluster.ledger.set('apart', 1)
+    expect(d!.ring.instances()).toHaveLength(1)
+    cluster.network.heal()
     void d!.node.join([stores[0].node.address])
     await cluster.until(() => d!.ring.moveMetrics()?.status?.copies.count === 3, MINUTE)
     await cluster.finish(d!.node.leave())

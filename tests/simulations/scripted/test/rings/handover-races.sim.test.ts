@@ -334,3 +334,18 @@ it('without handover, a read needs no instance of a zone that restarts', async (
   await cluster.wait(1000)
   expect(await cluster.finish(cluster.isFresh('key-0').catch(String))).toBe(true)
 })
+
+it('a replica refuses the writes of a caller that has missed a move', async () => {
+  const cluster = await ReplicatedStore.create({ replicationFactor: 1 })
+  const [a] = await cluster.add(['a'])
+  const b = await cluster.finish(cluster.open('b'))
+  await cluster.fill()
+  // The caller's requests leave with its old layout, and arrive after the move.
+  for (const { node } of [a!, b]) cluster.network.cut(cluster.gateway.node.address, node.address, 'both')
+  const writes = Promise.all(NEW_KEYS.map((key) => cluster.write(key)))
+  await cluster.finish(b.join())
+  cluster.network.heal()
+  await cluster.finish(writes)
+  await cluster.wait(1000)
+  expect(await cluster.staleKeys()).toEqual([])
+})
