@@ -16,8 +16,6 @@ export interface Verdict {
 const MISSED_MS = 3_600_000
 /** How long a name conflict is reported. Its event recurs whenever the rejected process tries to join. */
 const CONFLICT_MS = 60_000
-/** How soon a leave must follow a join for the two to count as one member of a deploy. A later one scales down. */
-const SURGE_MS = 60_000
 
 /** How long after a change of the members the health score may still be due to that change. */
 const SETTLING_MS = 60_000
@@ -156,32 +154,16 @@ function missed(members: readonly MemberJson[], events: readonly TimelineJson[],
     else if (type === 'leave') dead.delete(member.name)
   const firstSign = recent.find(({ type, member }) => (type === 'suspect' || type === 'fail') && dead.has(member.name))
   const sinceMs = firstSign ? Date.parse(firstSign.at) - UNNOTICED_MS : nowMs
-  return [...dead].filter((name) => !known.has(name)).slice(countAdditions(events, sinceMs))
+  return [...dead].filter((name) => !known.has(name)).slice(countNewcomers(events, sinceMs))
 }
 
 /**
- * Counts the members that have been added since a time. That excludes one that has returned under its own name, one
- * that has taken the place of a member that left, and one whose join was soon followed by a leave, as in a deploy.
+ * Counts the members that have joined under a new name since a time. Leaves are ignored: a deploy looks like a
+ * replacement and a scale-down, which must cause no warning.
  */
-function countAdditions(events: readonly TimelineJson[], sinceMs: number): number {
-  const seen = new Set<string>()
-  const addedAtMs: number[] = []
-  let vacancies = 0
-  for (const { type, at, member } of events) {
-    const [{ name }, atMs] = [member, Date.parse(at)]
-    const isNew = !seen.has(name)
-    seen.add(name)
-    if (atMs < sinceMs) continue
-    if (type === 'leave') {
-      seen.delete(name)
-      if (addedAtMs.length > 0 && atMs - addedAtMs.at(-1)! <= SURGE_MS) addedAtMs.pop()
-      else vacancies++
-    } else if (type === 'join' && isNew) {
-      if (vacancies > 0) vacancies--
-      else addedAtMs.push(atMs)
-    }
-  }
-  return addedAtMs.length
+function countNewcomers(events: readonly TimelineJson[], sinceMs: number): number {
+  const byName = Map.groupBy(events, ({ member }) => member.name)
+  return [...byName.values()].filter(([first]) => first!.type === 'join' && Date.parse(first!.at) >= sinceMs).length
 }
 
 /** Returns the latest recent conflict of each member that still holds its name. */

@@ -109,15 +109,14 @@ describe('the cluster status', () => {
     ['All 2 members are healthy', 'good', happened([2, 'fail', 'n9'], [2, 'leave', 'n9'], [3, 'reap', 'n9'])],
     ['n9 is missing', 'warn', happened([2, 'fail', 'n9'], [3, 'leave', 'n1'], [3, 'join', 'n1'])],
     ['n9 is missing', 'warn', happened([2, 'fail', 'n9'], [3, 'fail', 'n1'], [3, 'leave', 'n1'], [3, 'join', 'n1'])],
-    ['n9 is missing', 'warn', happened([2, 'fail', 'n9'], [3, 'leave', 'n8'], [3, 'join', 'n1'])],
-    ['n9 is missing', 'warn', happened([2, 'fail', 'n9'], [3, 'join', 'job'], [3, 'leave', 'job'])],
     [
       'All 2 members are healthy',
       'good',
       happened([2, 'fail', 'n9'], [3, 'join', 'n1'], [3, 'leave', 'n1'], [3, 'join', 'n1']),
     ],
-    // A deploy that starts the new member first, a crash loop, and a later scale-down.
-    ['n9 is missing', 'warn', happened([2, 'fail', 'n9'], [3, 'join', 'n1'], [3.5, 'leave', 'n8'])],
+    // A scale-down before and after a replacement, a crash loop, and a scale-down by the replacement.
+    ['All 2 members are healthy', 'good', happened([2, 'fail', 'n9'], [3, 'leave', 'n8'], [3, 'join', 'n1'])],
+    ['All 2 members are healthy', 'good', happened([2, 'fail', 'n9'], [3, 'join', 'n1'], [3.5, 'leave', 'n8'])],
     [
       'All 2 members are healthy',
       'good',
