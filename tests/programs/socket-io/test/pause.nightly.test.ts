@@ -1,7 +1,7 @@
 // Goal: a server that is paused for long enough to be declared dead misses nothing. Method: SIGSTOP, with the Redis
 // adapter and with ours.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { expect, it } from 'vitest'
+import { it } from 'vitest'
 import { both, comparisonWith, flush, range, withHearsay } from '../src/deployment.ts'
 import type { ServerProcess } from '../src/server-process.ts'
 
@@ -11,7 +11,7 @@ const PAUSE_MS = 9000
 
 const hasSeenDeath = async (server: ServerProcess) => (await server.call('state')).deaths > 0
 
-it.concurrent('delivers all events in order to a server that was paused', async () => {
+it.concurrent('delivers all events in order to a server that was paused', async ({ expect }) => {
   const { ours, theirs } = await compare(async (deployment) => {
     const [sender, paused] = [await deployment.process(), await deployment.process(), await deployment.process()]
     const emitter = await deployment.emitter()
@@ -60,7 +60,9 @@ it.concurrent('delivers all events in order to a server that was paused', async 
   expect({ ours, theirs }).toEqual(both({ heard: ['while paused'], warnings: [], connected: [true, false] }))
 })
 
-it.concurrent('forces clients to reconnect without recovery when their paused server has permanently missed events', async () => {
+it.concurrent('forces clients to reconnect without recovery when their paused server has permanently missed events', async ({
+  expect,
+}) => {
   const outcome = await withHearsay(async (deployment) => {
     const options = { connectionStateRecovery: {} }
     const [first, paused] = [await deployment.process(options), await deployment.process(options)]
