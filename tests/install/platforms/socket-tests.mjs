@@ -30,6 +30,8 @@ const NEED_LINUX_NETWORK = [
       'over IPv6 binds :: as IPv6-only when an IPv4 address is also listed',
     ].map((title) => `packages/transport/test/bind.test.ts: ${transport} ${title}`),
   ),
+  "packages/extensions/http/test/drain.test.ts: waits for a request on the application's server for a second address",
+  'packages/extensions/http/test/frameworks.test.ts: routes the server that Fastify adds for the second address of localhost',
   'packages/transport/test/udp-tcp.test.ts: packets of the maximum datagram size are delivered',
   'packages/transport/test/udp-tcp.test.ts: connections are evicted first from the host that has the most',
 ]
