@@ -478,8 +478,9 @@ export class Streams {
     if (answers) this.#joins.add(transfer)
     const reader = streamReader(this.#settings, 'initiator')
     const isAwaited = answers?.mayBeBusy(effect.to) && this.#network.unjoined() > 0
-    const timeoutMs = isAwaited ? Math.max(effect.timeoutMs, BUSY_SEED_TIMEOUT_MS) : effect.timeoutMs
-    const timeout = new TransferTimeout(system, timeoutMs, () => {
+    const graceMs = isAwaited ? Math.max(0, BUSY_SEED_TIMEOUT_MS - effect.timeoutMs) : 0
+    const expire = (): void => {
+      const timeoutMs = effect.timeoutMs + (transfer.receivedBytes === 0 ? graceMs : 0)
       if (transfer.receivedBytes < LARGE_TRANSFER_BYTES)
         fail(`${effect.to} did not answer within ${timeoutMs} ms`, false, () =>
           answers?.timedOut(effect.to, system.now()),
@@ -487,7 +488,8 @@ export class Streams {
       else
         fail(`${effect.to} answered, but its state stopped arriving or arrived too slowly; check the link to it`, true)
       stream.destroy()
-    })
+    }
+    const timeout = new TransferTimeout(system, effect.timeoutMs, expire, graceMs)
     const finish = (report: () => void): void => {
       if (settled) return
       settled = true

@@ -15,9 +15,12 @@ export class TransferTimeout {
   #sentBytes = 0
   #receivedBytes = 0
   #hasProgressed = false
+  #graceMs: number
   #disarm: () => void
 
-  constructor(system: Pick<NodeSystem, 'arm'>, timeoutMs: number, onExpired: () => void) {
+  /** `graceMs` extends the timeout once, if nothing has been received. */
+  constructor(system: Pick<NodeSystem, 'arm'>, timeoutMs: number, onExpired: () => void, graceMs = 0) {
+    this.#graceMs = graceMs
     this.#system = system
     this.#timeoutMs = timeoutMs
     this.#onExpired = onExpired
@@ -38,7 +41,7 @@ export class TransferTimeout {
    */
   received(sizeBytes: number): void {
     // A reply shows that the peer has read the request.
-    this.#sentBytes = 0
+    this.#sentBytes = this.#graceMs = 0
     this.#receivedBytes += sizeBytes
   }
 
@@ -52,11 +55,12 @@ export class TransferTimeout {
   }
 
   #check(): void {
-    if (!this.#hasProgressed && this.#sentBytes + this.#receivedBytes < LARGE_TRANSFER_BYTES) return this.#onExpired()
+    const isLarge = this.#sentBytes + this.#receivedBytes >= LARGE_TRANSFER_BYTES
+    if (!this.#hasProgressed && !isLarge && this.#graceMs === 0) return this.#onExpired()
     const receivingMs = this.#hasProgressed ? this.#timeoutMs : this.#receivedBytes / SLOWEST_BYTES_PER_MS
-    const extraMs = this.#sentBytes / SLOWEST_BYTES_PER_MS + Math.min(receivingMs, this.#timeoutMs)
+    const extraMs = this.#graceMs + this.#sentBytes / SLOWEST_BYTES_PER_MS + Math.min(receivingMs, this.#timeoutMs)
     this.#hasProgressed = false
-    this.#sentBytes = this.#receivedBytes = 0
+    this.#sentBytes = this.#receivedBytes = this.#graceMs = 0
     this.#disarm = this.#system.arm(extraMs, () => this.#check())
   }
 }
